@@ -119,12 +119,13 @@ sealed class MountSync(ProjectObjects objects, string directory, UpSettings sett
             .Where(each => each.Mount.Claim == claim)
             .ToList();
         var omits = Release?.FilterOf(claim, users.ConvertAll(each => each.Mount))
-            ?? (path => SlashPath.Join(claim.Path, path) == SlashPath.Join(directory, ".git"));
+            ?? (path => path.Length > 0 && SlashPath.Join(claim.Path, path) == SlashPath.Join(directory, ".git"));
         await files.LoadAsync(token);
         var history = Release is null ? null : await ClaimHistory.ReadAsync(files, Release.Number, token);
         history?.Begin();
+        // A database's directory may not even be readable.
         var local = WithOpenRoot(
-            tree.List(path => inner.Contains(SlashPath.GetDirectoryName(path)) || omits(path)),
+            omits("") ? [] : tree.List(path => inner.Contains(SlashPath.GetDirectoryName(path)) || omits(path)),
             files
         );
         var versions = ClaimFiles.Versions(local);
@@ -141,7 +142,7 @@ sealed class MountSync(ProjectObjects objects, string directory, UpSettings sett
         if (later.Count == 0 || parts.Contains(""))
             _complete.Add(claim);
         else
-            plan = new([.. plan.Copy.Where(IsDue)], [.. plan.Remove.Where(IsDue)], []);
+            plan = new([.. plan.Copy.Where(IsDue)], [.. plan.Remove.Where(IsDue)], [.. plan.Conflicts.Where(IsDue)]);
 
         // The claim may have the only copy by now.
         var isRemoved = plan.Remove.ToLookup(path =>

@@ -11,7 +11,7 @@ sealed record ReleaseMounts(int Number, OmittedFiles Omitted, string Directory)
 {
     /// <summary>Where a service can write, what Git ignores is the developer's own data. A mounted file is always copied.</summary>
     /// <param name="mounts">All of one claim.</param>
-    /// <returns>Whether a path of the claim is left out.</returns>
+    /// <returns>Whether a path of the claim is left out; for the empty one, whether all are.</returns>
     public Func<string, bool> FilterOf(BindClaim claim, IReadOnlyList<SyncedMount> mounts)
     {
         LocalFiles files = new();
@@ -28,9 +28,8 @@ sealed record ReleaseMounts(int Number, OmittedFiles Omitted, string Directory)
             && !isOutside
             && !Path.IsPathRooted(inProject)
             && System.IO.Directory.Exists(claim.Path)
-            && System.IO.Directory.EnumerateFileSystemEntries(claim.Path).Any()
             && Omitted.Below(Directory, [])(PosixPath.Clean(inProject));
-        return isOmitted ? path => !named.Append("").Any(part => IsWithin(part, path)) : omits;
+        return isOmitted ? path => !named.Exists(part => IsWithin(part, path)) : omits;
     }
 
     /// <summary>Whether a path of a claim is another or below it.</summary>

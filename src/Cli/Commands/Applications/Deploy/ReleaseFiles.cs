@@ -58,7 +58,8 @@ sealed class ReleaseFiles(ProjectObjects objects, string directory, OmittedFiles
 
         Task RestoreAsync(ManifestObject workload, List<BindClaim> claims)
         {
-            var held = HeldPod.Like(objects, workload.Written["spec"]?["template"]?["spec"]);
+            var spec = workload.Written["spec"];
+            var held = HeldPod.Like(objects, (spec?["jobTemplate"]?["spec"] ?? spec)?["template"]?["spec"]);
             held.MountClaims(claims.SelectMany(each => (string[])[each.Name, each.IndexClaim]).Distinct());
             return held.UseAsync(
                 async pod =>

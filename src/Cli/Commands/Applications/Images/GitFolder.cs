@@ -13,6 +13,8 @@ sealed class GitFolder(string directory)
     {
         get
         {
+            if (!Directory.Exists(directory))
+                return false;
             for (var each = directory; each is not null; each = Path.GetDirectoryName(each))
                 if (Path.Exists(Path.Join(each, ".git")))
                     return true;
