@@ -136,8 +136,13 @@ public sealed record ProjectChanges(
             DaemonSet set => set.Spec.Template,
             StatefulSet set => set.Spec.Template,
             Job job => job.Spec.Template,
+            CronJob cron => cron.Spec.JobTemplate.Spec.Template,
             _ => null,
         };
+
+    /// <inheritdoc cref="TemplateOf"/>
+    public static JsonNode? WrittenTemplateOf(JsonNode? manifest) =>
+        (manifest?["spec"]?["jobTemplate"] ?? manifest)?["spec"]?["template"];
 
     public static PodSpec? PodSpecOf(Resource resource) => TemplateOf(resource)?.Spec;
 

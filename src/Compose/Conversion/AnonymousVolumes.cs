@@ -27,8 +27,7 @@ static class AnonymousVolumes
             )
         )
         {
-            // A Swarm task starts with a new one too.
-            if (pod.Service.IsLegacy || owner.IsSwarm || EndWithTheirPods(pod.Project, owner))
+            if (pod.Service.IsLegacy || !GetsClaim(pod.Project, owner, path) || EndWithTheirPods(pod.Project, owner))
                 pod.Source.Warn(
                     $"the image's volume {path} loses its data at each update; mount a named volume there to keep it"
                 );
@@ -82,6 +81,24 @@ static class AnonymousVolumes
 
     public static int GenerationOf(PersistentVolumeClaim claim) =>
         int.TryParse(claim.Metadata.Annotations.GetValueOrDefault(GenerationAnnotation), out var number) ? number : 0;
+
+    /// <summary>A Swarm task starts with a new volume, but <c>orch deploy</c> keeps that of a single replica.</summary>
+    static bool GetsClaim(ProjectScope project, ServiceShape owner, string path) =>
+        !owner.IsSwarm || (project.Target.IsForDeploy && !owner.IsGlobal && !RunsWithout(project, owner, path));
+
+    /// <summary>Such a container has the data in its own files, which mounting a claim would discard. So that waits for a new image.</summary>
+    static bool RunsWithout(ProjectScope project, ServiceShape owner, string path)
+    {
+        var image = project.Target.Images.GetValueOrDefault(owner.Name)
+            ?? project.Built.Stored(BuiltImages.WrittenName(project, owner));
+        return project
+            .LiveOf(owner)
+            .Select(each => ProjectChanges.PodSpecOf(each)?.Containers[0])
+            .Any(container =>
+                container?.Image == image
+                && !container.VolumeMounts.Any(mount => ProjectFiles.IsBelow(path, mount.MountPath))
+            );
+    }
 
     static bool EndWithTheirPods(ProjectScope project, ServiceShape owner) =>
         owner.Replicas > 1 && !ReplicaDeployments.AreFor(project, owner);

@@ -68,7 +68,7 @@ sealed class ManifestList(string project, string @namespace)
         kind switch
         {
             "Deployment" or "DaemonSet" or "StatefulSet" => "apps/v1",
-            "Job" => "batch/v1",
+            "Job" or "CronJob" => "batch/v1",
             "NetworkPolicy" or "Ingress" => "networking.k8s.io/v1",
             _ => "v1",
         };

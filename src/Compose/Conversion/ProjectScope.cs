@@ -45,6 +45,10 @@ sealed class ProjectScope
                 IsInStack = isStack,
                 IsLegacy = target.Cluster?.Legacy.Contains(each.Name) == true,
                 IsOneOff = project.OneOff?.Name == each.Name,
+                IsScheduled =
+                    target.IsForDeploy
+                    && project.OneOff?.Name != each.Name
+                    && each.Node.Get(Schema.ScheduleKey) is not null,
                 HasSlots =
                     each.Node.Get("volumes").Items().Any(mount => perSlot.Contains(mount.Get("source").Text() ?? ""))
                     || each.Node.Get("environment")

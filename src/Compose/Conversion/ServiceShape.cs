@@ -27,6 +27,9 @@ sealed class ServiceShape(Setting source, IReadOnlyList<string?> awaited)
 
     public bool IsOneOff { get; init; }
 
+    /// <summary>It runs at the times of its <c>x-schedule</c>, which only <c>orch deploy</c> follows.</summary>
+    public bool IsScheduled { get; init; }
+
     /// <summary>Each replica needs its number, for a volume or a variable.</summary>
     public bool HasSlots { get; init; }
 
@@ -81,11 +84,15 @@ sealed class ServiceShape(Setting source, IReadOnlyList<string?> awaited)
 
     /// <summary>Most files name no restart policy for their servers, so only what is known to end becomes a Job.</summary>
     public string Kind =>
-        MustComplete || (Restart is Conversion.Restart.Never or Conversion.Restart.OnFailure && !IsServer)
+        IsScheduled ? CronJob.KindName
+        : MustComplete || (Restart is Conversion.Restart.Never or Conversion.Restart.OnFailure && !IsServer)
             ? Job.KindName
         : IsGlobal ? DaemonSet.KindName
         : HasSlots && !IsLegacy ? StatefulSet.KindName
         : Deployment.KindName;
+
+    /// <summary>Whether its pods are those of Jobs.</summary>
+    public bool IsBatch => Kind is Job.KindName or CronJob.KindName;
 
     bool IsServer =>
         IsGlobal

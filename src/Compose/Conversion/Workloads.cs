@@ -7,7 +7,7 @@ using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Compose.Conversion;
 
-/// <summary>Makes a service's Deployment, DaemonSet or Jobs, with its restart, update and start order.</summary>
+/// <summary>Makes a service's Deployment, DaemonSet, Jobs or CronJob, with its restart, update and start order.</summary>
 static class Workloads
 {
     /// <summary>For <c>on-failure</c> without a count.</summary>
@@ -38,7 +38,8 @@ static class Workloads
             pod.Labels[ComposeNames.OneOffLabel] = ComposeNames.LabelValue(pod.Project.Project.OneOff?.Service ?? "");
         if (service.IsOneOff && pod.Source["attach"].IsTrue)
             pod.Annotations[ContainerControl.HoldBefore] = ContainerControl.Start;
-        if (service.Kind == Job.KindName)
+        Schedules.Convert(pod);
+        if (service.IsBatch)
             return Jobs(pod, isEligible);
         var update = service.Deploy["update_config"];
         if (service is { IsSwarm: true, IsInStack: false } && !service.Deploy["restart_policy"].Exists)
@@ -99,13 +100,14 @@ static class Workloads
     static DockerRestart RestartOf(ServiceShape service)
     {
         var settings = service.Deploy["restart_policy"];
-        var isJob = service.Kind == Job.KindName;
+        var isJob = service.IsBatch;
         var policy = (
             service.Restart ?? (service.IsJobMode || (service.IsSwarm && !isJob) ? Restart.Always : Restart.Never)
         ) switch
         {
             Restart.Never => RestartPolicy.Never,
             Restart.OnFailure => RestartPolicy.OnFailure,
+            Restart.Always when service.IsScheduled => RestartPolicy.Never,
             Restart.Always => isJob ? RestartPolicy.OnFailure : RestartPolicy.Always,
         };
         // Attempts within a window say nothing about a whole lifetime.
@@ -170,18 +172,24 @@ static class Workloads
     static List<ResourceKey> Jobs(PodDraft pod, Func<Node, bool> isEligible)
     {
         var service = pod.Service;
-        if (service.Restart is Restart.Always && !service.IsJobMode)
+        if (service is { Restart: Restart.Always, IsJobMode: false, IsScheduled: false })
             service.RestartSetting.Warn(
                 "is taken as on-failure, because another service waits for this one to complete"
             );
         var retries =
-            service.Restart is Restart.Never || (service.Restart is null && !service.IsJobMode)
+            RestartOf(service).Policy == RestartPolicy.Never
                 ? 0
                 : (int?)service.Deploy["restart_policy"]["max_attempts"].Integer ?? service.Attempts ?? EndlessRetries;
         // The node counts the attempts, where a Job would cut the last one short.
         if (!service.IsLegacy && pod.Project.Target.Cluster is not null && retries != EndlessRetries)
             retries = 0;
         pod.Spec["restartPolicy"] = retries == 0 ? "Never" : "OnFailure";
+        if (service.IsScheduled)
+        {
+            Workloads.Add(pod, service.ObjectName, Schedules.SpecOf(pod, SpecOf(Math.Max(service.Replicas, 1))));
+            return [new(CronJob.KindName, pod.Project.Target.Namespace, service.ObjectName)];
+        }
+
         if (!service.IsGlobal)
             return service.Replicas == 0 ? [] : [Add(service.ObjectName, service.Replicas)];
         if (pod.Project.Target.Cluster?.Nodes is not [_, ..] nodes)
@@ -203,14 +211,17 @@ static class Workloads
 
         return jobs;
 
-        ResourceKey Add(string name, int count)
-        {
-            var spec = new JsonObject().Set(
+        JsonObject SpecOf(int count) =>
+            new JsonObject().Set(
                 ("completions", count),
                 ("parallelism", count),
                 ("backoffLimit", retries),
                 ("template", pod.Template())
             );
+
+        ResourceKey Add(string name, int count)
+        {
+            var spec = SpecOf(count);
             Workloads.Add(
                 pod,
                 name,
@@ -246,6 +257,11 @@ static class Workloads
                 !project.Project.Enabled.Contains(dependency.Name)
                 || project.Services[dependency.Name] is not { Replicas: > 0 } other
             )
+                continue;
+            if (other.IsScheduled)
+                dependency.Error($"{other.Name} runs only at the times of its schedule, so nothing can wait for it");
+            // A deploy applies a schedule after the migrations, whose Job a later one that fails removes.
+            if (other.IsScheduled || (service.IsScheduled && other.IsBatch))
                 continue;
             var condition = dependency["condition"].Text;
             if (

@@ -3,6 +3,8 @@ using System.Text.Json.Nodes;
 using Orchestrator.Compose.Conversion;
 using Orchestrator.Compose.Syntax;
 using Orchestrator.Manifests;
+using Orchestrator.Model.Services;
+using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Compose.Deploy;
 
@@ -16,14 +18,15 @@ sealed class ReleaseDraft(IEnumerable<ManifestObject> objects)
 
     /// <summary>The objects with a pod template.</summary>
     public IEnumerable<JsonObject> Workloads =>
-        _objects.Select(each => each.Json).Where(each => each["spec"]?["template"] is not null);
+        _objects.Select(each => each.Json).Where(each => ProjectChanges.WrittenTemplateOf(each) is not null);
 
     public static string NameOf(JsonNode json) => $"{json["metadata"]?["name"]}";
 
     /// <summary>The label's value; null for what several services share.</summary>
     public static string? ServiceOf(JsonNode json) => (string?)json["metadata"]?["labels"]?[ComposeNames.ServiceLabel];
 
-    public static JsonObject PodSpecOf(JsonObject workload) => At(workload, "spec", "template", "spec");
+    public static JsonObject PodSpecOf(JsonObject workload) =>
+        At(workload["spec"]?["jobTemplate"]?.AsObject() ?? workload, "spec", "template", "spec");
 
     public static JsonObject ContainerOf(JsonObject workload) => Items(PodSpecOf(workload), "containers").First();
 
@@ -43,6 +46,17 @@ sealed class ReleaseDraft(IEnumerable<ManifestObject> objects)
         OfKind(kind).Where(each => ServiceOf(each) == service);
 
     public Place PlaceOf(JsonObject json) => _objects.Find(each => each.Json == json).Place;
+
+    /// <summary>Tells a diagnosis which command undoes a change, and whether the last one was itself an undo.</summary>
+    public void Mark(bool isRollback)
+    {
+        foreach (var each in Workloads.Except(OfKind(Job.KindName)).Concat(OfKind(Ingress.KindName)))
+            AnnotationsOf(each)[ReleaseAnnotations.AppliedBy] = isRollback
+                ? ReleaseAnnotations.Rollback
+                : ReleaseAnnotations.Deploy;
+        foreach (var service in OfKind(Service.KindName))
+            AnnotationsOf(service)[ReleaseAnnotations.AppliedBy] = ReleaseAnnotations.Deploy;
+    }
 
     /// <summary>Checks each as <c>orch apply</c> would.</summary>
     public List<ManifestObject> Read(string @namespace, Diagnostics diagnostics)

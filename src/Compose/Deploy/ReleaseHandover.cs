@@ -6,11 +6,12 @@ using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Policies;
 using Orchestrator.Model.Services;
+using Orchestrator.Model.Workloads;
 using static Orchestrator.Compose.Deploy.ReleaseDraft;
 
 namespace Orchestrator.Compose.Deploy;
 
-/// <summary>Keeps a new release from changing anything under the pods that serve: their ports and their configuration.</summary>
+/// <summary>Keeps a new release from changing anything under the pods that serve: their ports, scale and configuration.</summary>
 static partial class ReleaseHandover
 {
     public static JsonObject? BackendPort(int port) => Json.Object(("name", $"tcp-{port}"), ("port", port));
@@ -68,6 +69,59 @@ static partial class ReleaseHandover
         }
     }
 
+    /// <summary>What a user or an autoscaler has set stays, until the file's own number changes.</summary>
+    /// <param name="live">The project's objects.</param>
+    /// <returns>A note for each workload that departs from the file.</returns>
+    public static List<string> KeepScale(ReleaseDraft draft, IReadOnlyList<Resource> live)
+    {
+        List<string> notes = [];
+        foreach (var workload in draft.OfKind(Deployment.KindName).Concat(draft.OfKind(StatefulSet.KindName)))
+        {
+            var (written, running) = (
+                FileReplicasOf(workload),
+                live.FirstOrDefault(each => each.Kind == $"{workload["kind"]}" && each.Name == NameOf(workload))
+            );
+            var set = (running as Deployment)?.Spec.Replicas ?? (running as StatefulSet)?.Spec.Replicas;
+            var replicas =
+                running is not null && FileReplicasOf(ProjectChanges.AppliedOf(running)) == written
+                    ? set ?? written
+                    : written;
+            At(workload, "spec")["replicas"] = replicas;
+            workload["metadata"]?["annotations"]?.AsObject().Remove(ReleaseAnnotations.FileReplicas);
+            if (replicas == written)
+                continue;
+            AnnotationsOf(workload)[ReleaseAnnotations.FileReplicas] = $"{written}";
+            notes.Add($"{NameOf(workload)} stays scaled to {replicas}; the file has {written}");
+        }
+
+        return notes;
+
+        static int FileReplicasOf(JsonNode? manifest) =>
+            int.TryParse($"{manifest?["metadata"]?["annotations"]?[ReleaseAnnotations.FileReplicas]}", out var count)
+                ? count
+                : (int?)manifest?["spec"]?["replicas"] ?? 1;
+    }
+
+    /// <summary>
+    /// A service without <c>restart</c> may be a task that ends. Its successor would never be available, so a rolling
+    /// update would wait without end, and nothing is lost by removing the exited pod first.
+    /// </summary>
+    /// <param name="live">The project's objects and pods.</param>
+    public static void ReplaceExited(ReleaseDraft draft, IReadOnlyList<Resource> live)
+    {
+        var pods = live.OfType<Pod>().Where(pod => !pod.IsBeingDeleted()).ToLookup(ProjectChanges.ServiceOf);
+        foreach (var workload in draft.OfKind(Deployment.KindName))
+        {
+            var own = pods[ServiceOf(workload)].ToList();
+            if (
+                own.Count > 0
+                && own.TrueForAll(pod => pod.IsStoppedOnPurpose() && !pod.IsStopRequested())
+                && workload["metadata"]?["annotations"]?[Canary.Annotation] is null
+            )
+                At(workload, "spec")["strategy"] = Json.Object(("type", "Recreate"));
+        }
+    }
+
     /// <summary>
     /// New content gets a new name, such as <c>web.env.v2</c>. The old pods then restart with what they had, and a
     /// rollback by the cluster brings back Secrets too.
@@ -94,7 +148,7 @@ static partial class ReleaseHandover
                 holder[field] = name;
         }
 
-        foreach (var job in draft.OfKind(Model.Workloads.Job.KindName))
+        foreach (var job in draft.OfKind(Job.KindName))
             AnnotationsOf(job)[ComposeNames.SpecHashAnnotation] = ComposeNames.Hash(At(job, "spec").ToJsonString(), 16);
     }
 

@@ -20,10 +20,21 @@ sealed class ReleaseRollouts(ReleaseDraft draft, ProjectScope scope, DeploySetti
     /// <summary>The probe also runs after a reboot, when the database may come much later. It must not end the container then.</summary>
     const int StartupAttempts = 600;
 
+    /// <summary>A worker has no requests to be judged by, so the old one stays until the new one has run for so long.</summary>
+    const int WorkerSeconds = 5;
+
+    /// <summary>Those of Kubernetes.</summary>
+    const int DefaultDeadlineSeconds = 600,
+        DefaultGraceSeconds = 30;
+
+    /// <summary>The services that get requests, directly or from one that does.</summary>
+    readonly HashSet<ServiceShape> _servers = [];
+
     public List<string> Notes { get; } = [];
 
     public void OfRouted(ServiceShape service)
     {
+        _servers.Add(service);
         var label = ComposeNames.LabelValue(service.Name);
         var routes = draft.Of(label, Ingress.KindName).ToList();
         if (
@@ -68,6 +79,7 @@ sealed class ReleaseRollouts(ReleaseDraft draft, ProjectScope scope, DeploySetti
     /// <summary>Its name gets an address of its own, since clients such as nginx resolve a name only once.</summary>
     public void OfBackend(ServiceShape service, int mainPort, List<int> ports)
     {
+        _servers.Add(service);
         var label = ComposeNames.LabelValue(service.Name);
         if (draft.Of(label, Deployment.KindName).ToList() is not [var workload] || !CanRunTwice(workload, service))
         {
@@ -90,12 +102,58 @@ sealed class ReleaseRollouts(ReleaseDraft draft, ProjectScope scope, DeploySetti
         }
     }
 
-    /// <summary>Compose's conversion rolls back only when asked.</summary>
+    /// <summary>Call it last.</summary>
     public void OfAll()
     {
+        foreach (var service in scope.Selected.Except(_servers).Where(RunsOwnCode))
+            OfWorker(service);
         foreach (var deployment in draft.OfKind(Deployment.KindName))
+        {
+            // Compose's conversion rolls back only when asked.
             AnnotationsOf(deployment)[RolloutAnnotations.AutoRollback] = "true";
+            // An old pod that finishes its work first must not use up the time of the new one.
+            var (spec, grace) = (At(deployment, "spec"), (long?)PodSpecOf(deployment)["terminationGracePeriodSeconds"]);
+            if ((string?)spec["strategy"]?["type"] == "Recreate" && grace > DefaultGraceSeconds)
+                spec["progressDeadlineSeconds"] = int.CreateSaturating(
+                    ((int?)spec["progressDeadlineSeconds"] ?? DefaultDeadlineSeconds) + grace.Value
+                );
+        }
     }
+
+    /// <summary>Whether it is built here, or has the image of a service that is, or that gets requests.</summary>
+    bool RunsOwnCode(ServiceShape service) =>
+        BuiltImages.WrittenName(scope, service) is var image
+        && (
+            service.Source.Node.Get("build") is not null
+            || scope.Built.Names.ContainsKey(image)
+            || _servers.Any(server => BuiltImages.WrittenName(scope, server) == image)
+        );
+
+    /// <summary>Its successor takes jobs while it finishes its last one.</summary>
+    void OfWorker(ServiceShape service)
+    {
+        var update = service.Source.Node.Get("deploy").Get("update_config");
+        if (
+            update.Get("order") is not null
+            || service.NetworkOwner is not null
+            || scope.NetworkUsers.Contains(service.Name)
+            || draft.Of(ComposeNames.LabelValue(service.Name), Deployment.KindName).ToList() is not [var workload]
+            || TakesNodePorts(workload)
+            || WritesVolume(workload)
+        )
+            return;
+        var spec = At(workload, "spec");
+        var batch = service.Deploy["update_config"]["parallelism"].Integer ?? 1;
+        spec["strategy"] = StartFirst(batch == 0 ? "100%" : (JsonNode)batch);
+        if (settings.MonitorSeconds > 0 && scope.IsDeployed(service))
+            spec["minReadySeconds"] ??= Math.Min(WorkerSeconds, settings.MonitorSeconds);
+    }
+
+    static JsonObject? StartFirst(JsonNode surge) =>
+        Json.Object(
+            ("type", "RollingUpdate"),
+            ("rollingUpdate", Json.Object(("maxSurge", surge), ("maxUnavailable", 0)))
+        );
 
     /// <returns>Whether the new pods start beside the old ones.</returns>
     bool Rollout(JsonObject workload, ServiceShape service, List<JsonObject> routes)
@@ -104,10 +162,7 @@ sealed class ReleaseRollouts(ReleaseDraft draft, ProjectScope scope, DeploySetti
             return false;
         var (spec, startsFirst) = (At(workload, "spec"), CanRunTwice(workload, service));
         if (startsFirst)
-            spec["strategy"] = Json.Object(
-                ("type", "RollingUpdate"),
-                ("rollingUpdate", Json.Object(("maxSurge", "100%"), ("maxUnavailable", 0)))
-            );
+            spec["strategy"] = StartFirst("100%");
         else if (service.Replicas <= 1)
             spec["strategy"] = Json.Object(("type", "Recreate"));
         if (settings.MonitorSeconds > 0)
@@ -126,20 +181,26 @@ sealed class ReleaseRollouts(ReleaseDraft draft, ProjectScope scope, DeploySetti
     }
 
     /// <summary>The file's own order decides. Without one, a single replica with a writable volume is its only writer.</summary>
-    static bool CanRunTwice(JsonObject workload, ServiceShape service)
+    static bool CanRunTwice(JsonObject workload, ServiceShape service) =>
+        !TakesNodePorts(workload)
+        && (
+            service.Source.Node.Get("deploy").Get("update_config").Get("order").Text() is { } order
+                ? order == "start-first"
+                : (int?)workload["spec"]?["replicas"] > 1 || !WritesVolume(workload)
+        );
+
+    static bool TakesNodePorts(JsonObject workload) =>
+        PodSpecOf(workload)["hostNetwork"] is not null
+        || Items(ContainerOf(workload), "ports").Any(port => port["hostPort"] is not null);
+
+    static bool WritesVolume(JsonObject workload)
     {
-        var (pod, container) = (PodSpecOf(workload), ContainerOf(workload));
-        if (pod["hostNetwork"] is not null || Items(container, "ports").Any(port => port["hostPort"] is not null))
-            return false;
-        var data = Items(pod, "volumes")
+        var data = Items(PodSpecOf(workload), "volumes")
             .Where(volume => (volume["persistentVolumeClaim"] ?? volume["hostPath"] ?? volume["nfs"]) is not null)
             .Select(volume => $"{volume["name"]}")
             .ToHashSet();
-        return service.Source.Node.Get("deploy").Get("update_config").Get("order").Text() is { } order
-            ? order == "start-first"
-            : (int?)workload["spec"]?["replicas"] > 1
-                || !Items(container, "volumeMounts")
-                    .Any(mount => mount["readOnly"] is null && data.Contains($"{mount["name"]}"));
+        return Items(ContainerOf(workload), "volumeMounts")
+            .Any(mount => mount["readOnly"] is null && data.Contains($"{mount["name"]}"));
     }
 
     /// <summary>Routes name their ports, so that the old pods keep theirs when a release has another.</summary>

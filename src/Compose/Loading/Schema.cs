@@ -17,6 +17,9 @@ static class Schema
     /// <summary>On the value of a variable that comes from an <c>env_file</c>.</summary>
     public const string EnvFileTag = "!env_file";
 
+    /// <summary>Docker accepts anything under a key that starts with <c>x-</c>, so only <c>orch deploy</c> checks it.</summary>
+    public const string ScheduleKey = "x-schedule";
+
     static readonly Shape Strings = List(Verbatim);
 
     static readonly Shape FileMounts = List(
@@ -140,6 +143,7 @@ static class Schema
         ("cpu_count cpu_percent cpu_shares cpu_quota cpu_period mem_swappiness oom_score_adj pids_limit", Integer),
         ("mem_limit mem_reservation memswap_limit shm_size", Bytes),
         ("blkio_config credential_spec develop provider models storage_opt cpu_rt_period cpu_rt_runtime", Any),
+        (ScheduleKey, Any),
         ("scale", Count),
         ("cpus", Number),
         ("stop_grace_period", Duration),

@@ -21,7 +21,7 @@ namespace Orchestrator.Cli.Commands.Applications.Compose;
 sealed class ProjectObjects(ClusterConnection cluster, string project, string @namespace) : IDisposable
 {
     public static IReadOnlyList<string> WorkloadKinds { get; } =
-    [Deployment.KindName, DaemonSet.KindName, StatefulSet.KindName, Job.KindName];
+    [Deployment.KindName, DaemonSet.KindName, StatefulSet.KindName, Job.KindName, CronJob.KindName];
 
     static readonly string[] Kinds =
     [
@@ -72,15 +72,12 @@ sealed class ProjectObjects(ClusterConnection cluster, string project, string @n
     public async Task<List<Resource>> AllAsync(CancellationToken token) =>
         [.. (await ListAsync(Kinds, token)).Where(each => each.Metadata.OwnerReferences.Count == 0)];
 
-    public async Task<List<Resource>> ListAsync(IEnumerable<string> kinds, CancellationToken token)
-    {
-        List<Resource> found = [];
-        foreach (var kind in kinds)
-            found.AddRange(
-                await new Query(@namespace, Selector).FindAsync(cluster, new(KnownKinds.Of(kind), null), token)
-            );
-        return found;
-    }
+    public Task<List<Resource>> ListAsync(IEnumerable<string> kinds, CancellationToken token) =>
+        ListAsync(kinds, Selector, token);
+
+    /// <summary>All workloads and pods of the namespace, whoever they belong to. Owners come before what they create.</summary>
+    public Task<List<Resource>> NamespaceWorkloadsAsync(CancellationToken token) =>
+        ListAsync([.. WorkloadKinds.Reverse(), Pod.KindName], "", token);
 
     public async Task<List<Pod>> PodsAsync(CancellationToken token) =>
         [.. (await ListAsync([Pod.KindName], token)).Cast<Pod>()];
@@ -182,4 +179,14 @@ sealed class ProjectObjects(ClusterConnection cluster, string project, string @n
     }
 
     public void Dispose() => cluster.Dispose();
+
+    async Task<List<Resource>> ListAsync(IEnumerable<string> kinds, string selector, CancellationToken token)
+    {
+        List<Resource> found = [];
+        foreach (var kind in kinds)
+            found.AddRange(
+                await new Query(@namespace, selector).FindAsync(cluster, new(KnownKinds.Of(kind), null), token)
+            );
+        return found;
+    }
 }

@@ -151,9 +151,13 @@ sealed class ServiceControl(ProjectObjects objects, Project project)
         );
     }
 
+    /// <summary>Without schedules and their runs, which the cluster starts.</summary>
     public async Task<List<Resource>> WorkloadsAsync(IReadOnlyList<string> services, CancellationToken token) =>
         (await objects.ListAsync(ProjectObjects.WorkloadKinds, token)).FindAll(each =>
-            ProjectObjects.IsOf(each, services) && !ProjectChanges.IsOneOff(each)
+            ProjectObjects.IsOf(each, services)
+            && !ProjectChanges.IsOneOff(each)
+            && each is not CronJob
+            && each.Metadata.Controller() is null
         );
 
     /// <summary>The service's name as the file has it.</summary>
