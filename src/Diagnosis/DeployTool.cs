@@ -1,5 +1,6 @@
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Services;
+using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Diagnosis;
 
@@ -22,9 +23,20 @@ public sealed record DeployTool(string Owner, string Trigger, string Remedy, str
         ?? Flux(resource, "helm", "helmrelease")
         ?? Flux(resource, "kustomize", "kustomization")
         ?? Helm(resource)
+        ?? Deploy(resource)
         ?? Compose(resource);
 
-    public string Undo(string rollback) => $"for {Owner}, {Remedy}; {Alternative} {rollback}";
+    /// <summary>Whether <c>orch deploy</c> applies it. Release 0.4 marked only the Deployments that serve.</summary>
+    public static bool IsOfRelease(Resource resource) =>
+        resource.Metadata.Labels.ContainsKey(ComposeNetworks.ProjectLabel)
+        && (
+            resource.Metadata.Annotations.ContainsKey(ReleaseAnnotations.AppliedBy)
+            || resource.Metadata.Annotations.ContainsKey(RolloutAnnotations.MonitorRoutes)
+        );
+
+    /// <param name="rollback">Null if only the tool can undo the change.</param>
+    public string Undo(string? rollback) =>
+        $"for {Owner}, {Remedy}{(rollback is null ? "" : $"; {Alternative} {rollback}")}";
 
     // The id is APP:GROUP/KIND:NAMESPACE/NAME. Argo CD ignores one that was copied to another object.
     static DeployTool? ArgoCd(Resource resource)
@@ -63,6 +75,16 @@ public sealed record DeployTool(string Owner, string Trigger, string Remedy, str
                 "the next `helm upgrade`",
                 $"run `helm rollback {release} -n {Annotation(resource, "meta.helm.sh/release-namespace") ?? resource.Namespace}`",
                 "if Helm did not make the change,"
+            )
+            : null;
+
+    static DeployTool? Deploy(Resource resource) =>
+        IsOfRelease(resource) && Label(resource, ComposeNetworks.ProjectLabel) is { } project
+            ? new(
+                $"the application {project}",
+                "its next deploy",
+                $"run `orch deploy --rollback -p {project} -n {resource.Namespace}`",
+                "if no deploy made the change,"
             )
             : null;
 

@@ -66,8 +66,11 @@ static class NetworkFindings
         var isRecent = diagnoser.IsRecent(service.Metadata.CreationTimestamp);
         // The clients of a restored Service have been failing since it was deleted.
         var isRecovering = isDown && diagnoser.IsRecent(RestoredAt(service));
-        var isOutage =
-            isDown && (!isRecent || isRecovering) && diagnoser.Now - DownSince(selected, workloads) >= OutageGrace;
+        var since =
+            !refusesClients && workloads.Exists(IsRollingOut)
+                ? DownSinceInRollout(selected, workloads)
+                : DownSince(selected, workloads);
+        var isOutage = isDown && (!isRecent || isRecovering) && diagnoser.Now - since >= OutageGrace;
         if (isPublished && !isOutage && !isRecovering)
             return WithoutAddress(diagnoser, service);
         return new(
@@ -90,9 +93,28 @@ static class NetworkFindings
             ? time
             : null;
 
-    // A drain deletes the pods of a finished Job, and a failed one has a finding of its own.
+    // A drain deletes the pods of a finished Job, a failed one has a finding of its own, and a CronJob may not have run.
     static bool NamesJob(ClusterView view, Service service) =>
-        view.In<Job>(Job.KindName, service.Namespace).Any(job => Selects(service, job));
+        view.In<Job>(Job.KindName, service.Namespace).Any(job => Selects(service, job))
+        || view.In<CronJob>(CronJob.KindName, service.Namespace).Any(cron => Selects(service, cron));
+
+    static bool IsRollingOut(Resource workload) =>
+        workload switch
+        {
+            Deployment { Status.Conditions: var conditions } => conditions.Find(DeploymentConditions.Progressing)
+                is { Status: ConditionStatus.True, Reason: not DeploymentConditions.Complete },
+            StatefulSet { Status: var status } => status.CurrentRevision != status.UpdateRevision,
+            DaemonSet { Status: var status } => status.UpdatedNumberScheduled < status.DesiredNumberScheduled,
+            _ => false,
+        };
+
+    // The time that an old pod takes to finish its work does not count. One that overruns has a finding of its own.
+    static DateTimeOffset? DownSinceInRollout(List<Pod> pods, List<Resource> workloads) =>
+        pods.Where(pod => !pod.IsBeingDeleted()).Min(pod => pod.Metadata.CreationTimestamp) is { } created
+            ? DownSince(pods, workloads) is { } down && down > created
+                ? down
+                : created
+            : null;
 
     static bool WasStoppedByNode(Pod pod) =>
         pod.Status.ContainerStatuses.Any(each =>
@@ -200,6 +222,7 @@ static class NetworkFindings
             StatefulSet each => each.Spec.Template,
             DaemonSet each => each.Spec.Template,
             Job each => each.Spec.Template,
+            CronJob each => each.Spec.JobTemplate.Spec.Template,
             _ => null,
         }
             is { } template

@@ -25,7 +25,7 @@ static class PodFindings
                         ? "the pod is deleted, and may run until the node returns"
                         : pod.Status.Conditions.Find(PodConditions.Ready)?.Message
                 ),
-                Causes = diagnoser.Causes([node]),
+                Causes = OnLostNode(diagnoser, pod, node),
             };
         if (pod.Metadata.DeletionTimestamp is { } deadline)
             return new(pod.Key, "terminating")
@@ -60,6 +60,16 @@ static class PodFindings
     /// <summary>A reboot, a power loss and a fence count as restarts too, but are not the container's fault.</summary>
     public static bool IsCrash(TerminatedState? end) =>
         end is { Reason: not ("NodeShutdown" or "ContainerStatusUnknown" or "Fenced") };
+
+    /// <summary>A claim that is tied to the node leads to it too, and knows the remedy.</summary>
+    static IReadOnlyList<Finding> OnLostNode(Diagnoser diagnoser, Pod pod, Node node) =>
+        diagnoser
+            .Causes(pod.Claims().Select(diagnoser.View.Find))
+            .Where(claim => claim.Causes.Any(cause => cause.Subject == node.Key))
+            .ToList()
+            is [_, ..] claims
+            ? claims
+            : diagnoser.Causes([node]);
 
     static Finding Unscheduled(Diagnoser diagnoser, Pod pod)
     {
@@ -119,6 +129,7 @@ static class PodFindings
                     Quote = waiting is { Reason: "PostStartHookError" or "RunContainerError", Message: { } output }
                         ? $": {output}"
                         : null,
+                    Advice = StartFailures.HintFor(waiting.Message),
                 };
         }
 
@@ -149,7 +160,10 @@ static class PodFindings
         var (how, advice) = end switch
         {
             { Reason: "OOMKilled" } => ($"out of memory{limit} (OOMKilled)", "raise resources.limits.memory"),
-            { Reason: "StartError" } => ("its process cannot be started", "check the container's command and image"),
+            { Reason: "StartError" } => (
+                "its process cannot be started",
+                StartFailures.HintFor(end.Message) ?? "check the container's command and image"
+            ),
             { ExitCode: 0 } => ("exit code 0", "the process must stay in the foreground; use a Job for work that ends"),
             _ => ($"exit code {end.ExitCode}", null),
         };
@@ -214,7 +228,7 @@ static class PodFindings
             InProgress =
                 !pod.HasBeenReady()
                 && diagnoser.IsRecent(status.State.Running?.StartedAt, int.CreateSaturating(allowed)),
-            Details = Lines(diagnoser.View.LastWarning(pod, "Unhealthy")),
+            Details = Lines(diagnoser.View.LastWarning(pod, "Unhealthy") ?? StartFailures.HealthCheckOf(pod, status)),
             Log = new(status.Name, Previous: false),
         };
     }

@@ -19,8 +19,16 @@ public sealed record PrecedingChange(
 {
     const int ShownFields = 3;
 
+    const string LastApplied = "kubectl.kubernetes.io/last-applied-configuration";
+
     /// <summary>Null if no tool deploys the changed object.</summary>
     public DeployTool? Tool { get; init; }
+
+    /// <summary>Why there is no advice to undo it; null if there is.</summary>
+    public string? NoUndo { get; init; }
+
+    /// <summary>Whether <c>orch deploy</c> made it. The object's earlier state may then need Secrets that are gone.</summary>
+    public bool IsRelease { get; init; }
 
     public static bool AppliesTo(Resource resource) => SpecOf(resource) is not null;
 
@@ -28,18 +36,33 @@ public sealed record PrecedingChange(
     public static IEnumerable<ResourceKey> Sources(Resource workload) =>
         [workload.Key, .. SpecOf(workload)?.References(workload.Namespace) ?? []];
 
-    public static PrecedingChange? Find(IEnumerable<(Change Change, DateTimeOffset Time)> history)
+    /// <param name="workload">As it is now; null if it is not known.</param>
+    public static PrecedingChange? Find(
+        IEnumerable<(Change Change, DateTimeOffset Time)> history,
+        Resource? workload = null
+    )
     {
         HashSet<ResourceKey> created = [];
-        foreach (var (change, time) in history.OrderByDescending(each => each.Change.Revision))
+        var entries = history.OrderByDescending(each => each.Change.Revision).ToList();
+        foreach (var (change, time) in entries)
         {
             if (change.Before is null)
                 created.Add(change.Key);
             else if (FieldsOf(change, created.Contains(change.Key)) is [_, ..] fields)
+            {
+                var changed = change.After ?? change.Before;
+                // A release's Secrets and ConfigMaps have no mark of their own.
+                var isContentOfRelease =
+                    workload is not null
+                    && DeployTool.IsOfRelease(workload)
+                    && ProjectOf(workload) == ProjectOf(changed);
                 return new(change.Key, change.Revision, change.Author, time, fields)
                 {
-                    Tool = DeployTool.Of(change.After ?? change.Before),
+                    Tool = DeployTool.Of(isContentOfRelease ? workload! : changed), // checked for that
+                    IsRelease = IsByRelease(change),
+                    NoUndo = WhyNoUndo(change, entries.Select(each => each.Change), workload),
                 };
+            }
         }
 
         return null;
@@ -55,8 +78,50 @@ public sealed record PrecedingChange(
         if (Fields.Count > ShownFields)
             yield return $"  and {Fields.Count - ShownFields} more fields";
         var rollback = $"orch rollback {name} -n {Key.Namespace} --to {Revision - 1}";
-        yield return $"to undo it: {Tool?.Undo(rollback) ?? rollback}";
+        yield return NoUndo ?? $"to undo it: {Tool?.Undo(IsRelease ? null : rollback) ?? rollback}";
     }
+
+    /// <summary>No advice may lead to what was taken back.</summary>
+    static string? WhyNoUndo(Change change, IEnumerable<Change> history, Resource? workload)
+    {
+        if (workload?.Key == change.Key && IsRolledBack(workload))
+            return "the cluster has rolled it back";
+        if (IsByRelease(change) ? IsByRollback(change.After) : IsRolledBack(change.Before))
+            return IsByRelease(change) ? "it was itself a rollback" : "it replaced a revision that had failed";
+        // A second `--rollback` returns to the release that the first one left, whichever service that changed.
+        if (IsByRelease(change) && IsByRollback(workload))
+            return "the application has been rolled back since";
+        var earlier = history.FirstOrDefault(each =>
+            each.Key == change.Key && each.Revision < change.Revision && FieldsOf(each, false).Count > 0
+        );
+        return
+            earlier?.Before is { } original
+            && change.After is not null
+            && earlier.After is not null
+            && FieldsOf(change with { Before = original }, false).Count == 0
+            ? "it was itself a rollback"
+            : null;
+    }
+
+    static bool IsRolledBack(Resource? resource) =>
+        resource is Deployment { Status: var status }
+        && status.ObservedGeneration >= resource.Metadata.Generation
+        && status.Conditions.Find(DeploymentConditions.Progressing)
+            is { Status: ConditionStatus.False, Message: { } text }
+        && text.StartsWith("rolled back", StringComparison.Ordinal);
+
+    /// <summary>An edit by hand leaves the record of the last apply as it is.</summary>
+    static bool IsByRelease(Change change) =>
+        change is { Before: { } before, After: { } after }
+        && DeployTool.IsOfRelease(after)
+        && before.Metadata.Annotations.GetValueOrDefault(LastApplied)
+            != after.Metadata.Annotations.GetValueOrDefault(LastApplied);
+
+    static bool IsByRollback(Resource? resource) =>
+        resource?.Metadata.Annotations.GetValueOrDefault(ReleaseAnnotations.AppliedBy) == ReleaseAnnotations.Rollback;
+
+    static string? ProjectOf(Resource resource) =>
+        resource.Metadata.Labels.GetValueOrDefault(ComposeNetworks.ProjectLabel);
 
     static List<string> FieldsOf(Change entry, bool wasCreatedLater)
     {

@@ -38,7 +38,7 @@ static class ChangeHistory
                     )
                 )
         );
-        return PrecedingChange.Find(histories.SelectMany(entries => entries)) is { } change
+        return PrecedingChange.Find(histories.SelectMany(entries => entries), workload) is { } change
             ? finding with
             {
                 ChangeRevision = change.Revision,

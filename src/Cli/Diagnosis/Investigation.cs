@@ -4,6 +4,7 @@ using Orchestrator.Cli.Connection;
 using Orchestrator.Contracts;
 using Orchestrator.Diagnosis;
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 
 namespace Orchestrator.Cli.Diagnosis;
@@ -63,7 +64,13 @@ sealed class Investigation(ClusterConnection cluster, Diagnoser diagnoser)
     async Task<Finding> WithEvidenceAsync(Finding finding, bool wantsChange, CancellationToken token)
     {
         var subject = View.Find(finding.Subject);
-        if (wantsChange && !finding.InProgress && subject is not null && PrecedingChange.AppliesTo(subject))
+        if (
+            wantsChange
+            && !finding.InProgress
+            && !IsOfLostNodes(finding)
+            && subject is not null
+            && PrecedingChange.AppliesTo(subject)
+        )
         {
             wantsChange = false;
             finding = await TryAsync(finding, "history", () =>
@@ -94,6 +101,13 @@ sealed class Investigation(ClusterConnection cluster, Diagnoser diagnoser)
             }
         }
     }
+
+    /// <summary>No change of the workload explains that, and no undo helps.</summary>
+    bool IsOfLostNodes(Finding finding) =>
+        View.Find(finding.Subject) is Node node
+            ? !node.IsReady()
+            : finding.Causes.Where(cause => !cause.InProgress).ToList() is [_, ..] causes
+                && causes.TrueForAll(IsOfLostNodes);
 
     async Task<Finding> WithLogAsync(Finding finding, Orchestrator.Diagnosis.LogSource log, CancellationToken token)
     {

@@ -24,10 +24,17 @@ public sealed record ReleaseProgress(ReleaseStep Step, string Text, Pod? Pod = n
     /// <summary>An application that is still starting refuses connections, or responds with 502 to 504.</summary>
     static readonly TimeSpan BadResponses = TimeSpan.FromSeconds(10);
 
+    /// <summary>For a node to remove a pod, beyond its grace period.</summary>
+    static readonly TimeSpan NodeTimeout = TimeSpan.FromMinutes(10);
+
     static readonly string[] StartingStatuses = ["502", "503", "504"];
 
     /// <summary>If it stays like this for so long, it has failed; null while it makes progress.</summary>
     public TimeSpan? FailsAfter { get; init; }
+
+    /// <summary>The result of the pod's health check, while that fails.</summary>
+    public string? HealthCheck =>
+        Pod is { Status.ContainerStatuses: [var container, ..] } ? StartFailures.HealthCheckOf(Pod, container) : null;
 
     /// <summary>For a pod that replaces one that worked. The cluster's own rule misses those that are ready between crashes.</summary>
     public ReleaseProgress WithoutCrashLoop() =>
@@ -92,7 +99,7 @@ public sealed record ReleaseProgress(ReleaseStep Step, string Text, Pod? Pod = n
                     ?? (
                         rollback.Reason == DeploymentConditions.PodsCrash
                             ? $"keeps crashing{own.Select(ServiceProgress.ExitOf).FirstOrDefault()}"
-                            : $"did not start within {deployment.Spec.ProgressDeadlineSeconds} s"
+                            : $"was not ready within {deployment.Spec.ProgressDeadlineSeconds} s"
                     ),
                 own.FirstOrDefault()
             )
@@ -113,7 +120,12 @@ public sealed record ReleaseProgress(ReleaseStep Step, string Text, Pod? Pod = n
             return worst;
         var wanted = deployment.Spec.Replicas ?? 1;
         if (all.Count < wanted)
-            return new(ReleaseStep.Starting, "starting");
+            return AwaitedPredecessor(deployment, pods) is { } old
+                ? new(ReleaseStep.Starting, "waits for its old pod to stop")
+                {
+                    FailsAfter = ContainerControl.StopTimeoutOf(old) + NodeTimeout,
+                }
+                : new(ReleaseStep.Starting, "starting");
         var status = deployment.Status;
         // A service that has ended with 0, as under Docker, is never available.
         var isComplete =
@@ -135,6 +147,11 @@ public sealed record ReleaseProgress(ReleaseStep Step, string Text, Pod? Pod = n
             own.FirstOrDefault()
         );
     }
+
+    static Pod? AwaitedPredecessor(Deployment deployment, IEnumerable<Pod> pods) =>
+        deployment.Spec.Strategy.Type == DeploymentStrategyType.Recreate
+            ? pods.FirstOrDefault(pod => pod.IsBeingDeleted() && PodWorkloads.Of(pod) == deployment.Key)
+            : null;
 
     static ReleaseProgress OfPod(ConvertedService service, Pod pod, TimeSpan timeout)
     {

@@ -70,7 +70,8 @@ sealed class AlertEvidence(ClusterStore store, INodeGateway nodes)
                 from source in sources
                 let filter = new HistoryFilter(source.Namespace, source.Kind, source.Name) { SkipsStatus = true }
                 from past in store.Changes(filter, 0, state.Revision).Take(MaxSearchedChanges)
-                select (past.Read(), past.Time)
+                select (past.Read(), past.Time),
+                state.Find(key.Subject)
             );
         }
         catch (HistoryUnavailableException)

@@ -4,6 +4,7 @@ using Orchestrator.Cli.Commands.Applications.Compose;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Diagnosis;
 using Orchestrator.Contracts;
+using Orchestrator.Diagnosis.Text;
 using Orchestrator.Model.Outcomes;
 using Orchestrator.Model.Pods;
 
@@ -18,10 +19,18 @@ sealed class ReleaseFailedException(string cause, Pod? pod) : Exception(cause)
     /// <summary>Going back waits for this, and a silent node must not hold that up.</summary>
     static readonly TimeSpan EvidenceTimeout = TimeSpan.FromSeconds(3);
 
+    /// <summary>The result of the pod's health check, if that fails.</summary>
+    public string? HealthCheck { get; init; }
+
     /// <summary>Prints the cause, what the pod listens on, and the end of its log.</summary>
     public async Task PrintAsync(ProjectObjects objects, CancellationToken token)
     {
         await Console.Error.WriteLineAsync($"error: {Message}");
+        if (HealthCheck is not null)
+            await Console.Error.WriteLineAsync($"  its health check fails: {TerminalText.Line(HealthCheck.Trim())}");
+        var hint = StartFailures.HintFor($"{Message}\n{HealthCheck}");
+        if (hint is not null)
+            await Console.Error.WriteLineAsync($"  hint: {hint}");
         if (pod?.Spec.NodeName is null)
             return;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(token);
@@ -33,7 +42,13 @@ sealed class ReleaseFailedException(string cause, Pod? pod) : Exception(cause)
                 && await ListenersAsync(objects, pod, limit.Token) is { } listeners
             )
                 await Console.Error.WriteLineAsync($"  it listens on {listeners}");
-            await Console.Error.WriteLineAsync($"  {await LogAsync(objects, pod, limit.Token)}");
+            var log = await LogAsync(objects, pod, limit.Token);
+            // An application's escape sequences would act on the terminal.
+            await Console.Error.WriteLineAsync(
+                $"  {string.Concat(log.Where(each => each is '\t' or '\n' || !char.IsControl(each)))}"
+            );
+            if (hint is null && StartFailures.HintFor(log) is { } logged)
+                await Console.Error.WriteLineAsync($"  hint: {logged}");
         }
         catch (Exception failure)
             when (failure is RpcException or CliException or OperationCanceledException
@@ -75,10 +90,8 @@ sealed class ReleaseFailedException(string cause, Pod? pod) : Exception(cause)
         await foreach (var batch in call.ResponseStream.ReadAllAsync(token))
         {
             hasGaps |= batch.Gaps.Any(gap => gap.Reason != LogGap.Types.Reason.NotStarted);
-            // An application's escape sequences would act on the terminal.
             foreach (var entry in batch.Entries)
-                text.Append("\n    ")
-                    .AppendJoin("", entry.Text.ToStringUtf8().Where(each => each is '\t' || !char.IsControl(each)));
+                text.Append("\n    ").Append(entry.Text.ToStringUtf8().Replace("\n", "", StringComparison.Ordinal));
         }
 
         return text.Length > 0 ? $"the log of pod {pod.Name}:{text}"

@@ -33,10 +33,12 @@ sealed class ReleaseWait(
     /// <summary>An earlier release waits for no migration, which may be a later release's and have failed.</summary>
     public bool IgnoresDependencies { get; init; }
 
-    /// <summary>Takes the workloads among these.</summary>
+    /// <summary>Takes the workloads among these, but for schedules, which have nothing to wait for.</summary>
     public void Add(IEnumerable<Resource> resources)
     {
-        foreach (var each in resources.Where(each => ProjectChanges.TemplateOf(each) is not null))
+        foreach (
+            var each in resources.Where(each => each is not CronJob && ProjectChanges.TemplateOf(each) is not null)
+        )
             _followed[each.Key] = new(
                 services.FirstOrDefault(service => service.Workloads.Contains(each.Key))
                     ?? new(ProjectChanges.ServiceOf(each) ?? each.Name, "", [each.Key])
@@ -111,7 +113,10 @@ sealed class ReleaseWait(
                 throw new ReleaseFailedException(
                     $"{followed.Service.Name}: {progress.Text}{(lasting < Quiet ? "" : $" after {lasting.TotalSeconds:0} s")}",
                     followed.Pod
-                );
+                )
+                {
+                    HealthCheck = followed.HealthCheck,
+                };
             least = progress.Step < least ? progress.Step : least;
         }
 
@@ -129,10 +134,14 @@ sealed class ReleaseWait(
         /// <summary>Kept, since a rollback may have removed it by the time that its log is wanted.</summary>
         public Pod? Pod { get; private set; }
 
+        /// <summary>Kept too, since a pod that is being removed no longer reports it.</summary>
+        public string? HealthCheck { get; private set; }
+
         /// <returns>For how long it has been in this phase.</returns>
         public TimeSpan Note(ReleaseProgress progress)
         {
             Pod = progress.Pod ?? Pod;
+            HealthCheck = progress.Step == ReleaseStep.Starting ? progress.HealthCheck ?? HealthCheck : null;
             if ((progress.Step, progress.FailsAfter, Pod?.Metadata.Uid) is var phase && phase != _phase)
                 (_phase, _since) = (phase, TimeProvider.System.GetTimestamp());
             var lasting = TimeProvider.System.GetElapsedTime(_since);
