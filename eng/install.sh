@@ -141,7 +141,7 @@ need_test_programs() { # [SET...]
       helm3) need_conda conda-helm3 kubernetes-helm=3.19 ;;
       s3) need_conda conda-s3 seaweedfs=4 ;;
       python) need_conda conda-python python=3.12 python-kubernetes=35 kr8s=0.20.14 ruff ;;
-      django) need_conda conda-django python=3.12 django=5.2 gunicorn psycopg2 ;;
+      django) need_conda conda-django python=3.12 django=5.2 gunicorn psycopg2-binary rq pip ;;
       dns) need_conda conda-dns coredns=1.8 ;;
       lint) need_conda conda-lint actionlint=1.7 ;;
       *) echo "unknown set of test programs: $name" >&2 && false ;;

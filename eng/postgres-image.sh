@@ -24,6 +24,12 @@ echo 'postgres:x:999:999::/tmp:/bin/sh' >"$root/etc/passwd"
 cat >"$root/start" <<START
 #!/bin/sh
 set -e
+export PGDATA="\${PGDATA:-/var/lib/postgresql/data/pgdata}"
+# As in Docker's image, root only hands over the directory.
+if [ "\$(/bin/busybox id -u)" = 0 ]; then
+  /bin/busybox mkdir -p "\${PGDATA%/*}" && /bin/busybox chown 999:999 "\${PGDATA%/*}"
+  exec /bin/busybox su -m postgres -c 'exec /start'
+fi
 if [ ! -d "\$PGDATA" ]; then
   # Under another name until it is complete, so that an interrupted first start is repeated.
   rm -rf "\$PGDATA.new"

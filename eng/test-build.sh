@@ -67,7 +67,7 @@ lint() {
   dotnet csharpier check src tests bench eng || { echo "\`dotnet csharpier format src tests bench eng\` formats them" && return 1; }
   need_test_programs lint || return
   [ ! -x artifacts/conda-lint/bin/actionlint ] || artifacts/conda-lint/bin/actionlint .github/workflows/*.yml || return
-  [ ! -x artifacts/conda-python/bin/ruff ] || artifacts/conda-python/bin/ruff check --quiet --no-cache tests/ClientLibraries tests/Testing/Shop || return
+  [ ! -x artifacts/conda-python/bin/ruff ] || artifacts/conda-python/bin/ruff check --quiet --no-cache tests/ClientLibraries manifests/shop || return
   if needed npm; then eng/dashboard.sh check; else echo "skipped: the dashboard's type check and linter need npm"; fi
 }
 

@@ -78,7 +78,7 @@ public sealed partial class ExampleTests
         static bool IsCsiDriver(string provisioner) => provisioner.Contains(".csi.", StringComparison.Ordinal);
     }
 
-    // The folders of manifests/ hold an image, a chart and a Compose project, which the cluster tests run.
+    // The folders of manifests/ hold an image, a chart and Compose projects, which the cluster tests run.
     static IEnumerable<(string Place, string Yaml)> ReadExamples() =>
         Directory
             .EnumerateFiles(RepoRoot.Below("manifests"), "*.yaml")

@@ -25,6 +25,7 @@ public sealed partial class PublishedManifestTests(ReferenceServer reference)
                 .Where(file => Path.GetExtension(file) is ".yaml" or ".yml" or ".json")
                 .Where(file => !file.StartsWith(RepoRoot.Below("manifests", "chart"), StringComparison.Ordinal))
                 .Where(file => !file.StartsWith(RepoRoot.Below("manifests", "compose"), StringComparison.Ordinal))
+                .Where(file => !file.StartsWith(RepoRoot.Below("manifests", "shop"), StringComparison.Ordinal))
                 .Order(StringComparer.Ordinal)
                 .Select(file => (file, ObjectsIn(File.ReadAllText(file)))),
         ]

@@ -1,9 +1,11 @@
 using System.Net;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
 
 namespace Orchestrator.Testing.Clusters;
 
-/// <summary>A checkout of the Django application in tests/Testing/Shop, and a cluster with BIND and Pebble to deploy it to.</summary>
+/// <summary>A checkout of the Django application in manifests/shop, and a cluster with BIND and Pebble to deploy it to.</summary>
 public sealed class DjangoShop : IAsyncDisposable
 {
     public const string Host = "shop.deploy.test";
@@ -15,7 +17,13 @@ public sealed class DjangoShop : IAsyncDisposable
 
     public TestCluster Cluster => _cluster ?? throw new InvalidOperationException("it has not started");
 
-    public string Folder => $"{Cluster.Lan.Directory}/checkout";
+    /// <summary>The example as it is. Otherwise tests/Testing/Shop reduces it to the site and its database.</summary>
+    public bool IsComplete { get; init; }
+
+    /// <summary>The name of the checkout in which commands run and files are edited.</summary>
+    public string Checkout { get; set; } = "checkout";
+
+    public string Folder => $"{Cluster.Lan.Directory}/{Checkout}";
 
     /// <summary>Runs a command with BIND as its only name server.</summary>
     string[] WithDns =>
@@ -31,7 +39,13 @@ public sealed class DjangoShop : IAsyncDisposable
 
     public async Task StartAsync()
     {
-        var images = Task.WhenAll(TestImage.Django.ArchiveAsync(), TestImage.Postgres.ArchiveAsync());
+        TestImage[] needed =
+        [
+            TestImage.Django,
+            TestImage.Postgres,
+            .. IsComplete ? [TestImage.Redis] : (TestImage[])[],
+        ];
+        var images = Task.WhenAll(needed.Select(image => image.ArchiveAsync()));
         _cluster = await TestCluster.BootAsync(async lan =>
         {
             var (host, address) = (lan.Hosts[0], IPAddress.Parse(Lan.OuterAddress));
@@ -59,15 +73,27 @@ public sealed class DjangoShop : IAsyncDisposable
         );
     }
 
-    /// <summary>Undoes all edits.</summary>
-    public Task ResetAsync() =>
-        Shell.RunAsync(
+    /// <summary>Makes the checkout a fresh clone, which has no <c>.env</c>.</summary>
+    public async Task ResetAsync()
+    {
+        await Shell.RunAsync(
             "sh",
             "-c",
-            "rm -rf \"$1\" && cp -r \"$0\" \"$1\"",
-            RepoRoot.Below("tests", "Testing", "Shop"),
+            "rm -rf \"$1\" && cp -r \"$0\" \"$1\" && rm -f \"$1/.env\"",
+            RepoRoot.Below("manifests", "shop"),
             Folder
         );
+        if (!IsComplete)
+            await Shell.RunAsync("cp", "-rT", RepoRoot.Below("tests", "Testing", "Shop"), Folder);
+    }
+
+    /// <summary>Fills in the example's <c>.env</c>.</summary>
+    public Task WriteDotEnvAsync(string key) =>
+        WriteAsync(".env", $"SECRET_KEY={key}\nDB_PASSWORD=only-for-tests\nALLOWED_HOSTS=.deploy.test\n");
+
+    /// <summary>How the application shows a key, at /key and in each line of /runs.</summary>
+    public static string Fingerprint(string key) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key)))[..8];
 
     public Task WriteAsync(string file, string text) => File.WriteAllTextAsync($"{Folder}/{file}", text);
 

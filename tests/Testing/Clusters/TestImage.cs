@@ -20,8 +20,11 @@ public sealed class TestImage
     /// <summary>Debian's PostgreSQL.</summary>
     public static TestImage Postgres { get; } = new("postgres:15", "eng", "postgres-image.sh");
 
-    /// <summary>conda-forge's Python with Django, gunicorn and psycopg2.</summary>
-    public static TestImage Django { get; } = new("django:5", "eng", "django-image.sh");
+    /// <summary>conda-forge's Python with the requirements of manifests/shop.</summary>
+    public static TestImage Django { get; } = new("python:3.12-slim", "eng", "django-image.sh");
+
+    /// <summary>Debian's Redis.</summary>
+    public static TestImage Redis { get; } = new("redis:7", "eng", "redis-image.sh");
 
     public string Name { get; }
 

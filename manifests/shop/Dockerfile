@@ -1,5 +1,7 @@
-FROM django:5
+FROM python:3.12-slim
 WORKDIR /app
+COPY requirements.txt .
+RUN python -m pip install --no-cache-dir --disable-pip-version-check -r requirements.txt
 COPY . .
 ENV DJANGO_SETTINGS_MODULE=shop.settings PYTHONUNBUFFERED=1
 EXPOSE 8000
