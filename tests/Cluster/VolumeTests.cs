@@ -45,20 +45,20 @@ public sealed class VolumeTests(SharedCluster shared)
     [Fact]
     public async Task A_retained_volume_goes_to_the_claim_that_names_it_once_its_own_is_gone()
     {
-        await Cluster.ApplyAsync($"{Claim("former", "unknown")}\n---\n{Writer("former")}");
+        await Cluster.ApplyAsync($"{Claim("former", "local-path")}\n---\n{Writer("former")}");
         var directory = await DirectoryAsync("former");
         await File.WriteAllTextAsync(Path.Combine(directory, "will"), "inherited\n");
         var node = (await PodView.FindAsync(Cluster, "former"))?.Node;
 
         // Saying that it is bound does not make it so.
-        var heir = Claim("heir", "unknown", Path.GetFileName(directory)).Replace("name: heir", $"name: heir, annotations: {{volume.kubernetes.io/selected-node: {node}}}", StringComparison.Ordinal);
+        var heir = Claim("heir", "local-path", Path.GetFileName(directory)).Replace("name: heir", $"name: heir, annotations: {{volume.kubernetes.io/selected-node: {node}}}", StringComparison.Ordinal);
         await Cluster.ApplyAsync($"{heir}\n---\n{Writer("heir")}");
         Assert.Contains("is bound to default/former", (await Cluster.OrchAsync("why", "pod/heir")).Output, StringComparison.Ordinal);
 
         await Cluster.OrchAsync("delete", "pod/former", "pvc/former");
         Assert.Equal(directory, await DirectoryAsync("heir"));
         Assert.Equal(["inherited"], (await Cluster.OrchAsync("exec", "heir", "--", "cat", "/data/will")).Lines);
-        Assert.Contains("spec.volumeName: can't be changed", (await Cluster.TryApplyAsync(Claim("heir", "unknown", "another"))).Error, StringComparison.Ordinal);
+        Assert.Contains("spec.volumeName: can't be changed", (await Cluster.TryApplyAsync(Claim("heir", "local-path", "another"))).Error, StringComparison.Ordinal);
         await Cluster.OrchAsync("delete", "pod/heir", "pvc/heir");
     }
 
