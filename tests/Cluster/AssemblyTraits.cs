@@ -1,3 +1,2 @@
-// Three clusters at a time: one computes while the others wait. More would starve elections on two cores.
-[assembly: CollectionBehavior(MaxParallelThreads = 3)]
+[assembly: TestFramework("Orchestrator.Cluster.OrderedFramework", "Cluster")]
 [assembly: TestCollectionOrderer("Orchestrator.Cluster.LongestFirst", "Cluster")]

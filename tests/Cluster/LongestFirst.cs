@@ -11,6 +11,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
         nameof(Ssh.LifecycleTests),
         nameof(HostProfiles.HostProfileTests),
         nameof(Deploy.DjangoDeployTests),
+        nameof(Deploy.ShopExampleTests),
         nameof(Telemetry.TelemetryTests),
         nameof(StableAddressTests),
         nameof(EncryptedNetworkTests),
