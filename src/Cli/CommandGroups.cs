@@ -35,6 +35,8 @@ static class CommandGroups
                 nameof(Commands.Applications),
                 [
                     DeployCommand.Create(shared),
+                    AppCommand.Create(shared),
+                    EnvCommand.Create(shared),
                     ApplyCommand.Create(shared),
                     ComposeCommand.Create(shared),
                     ImageCommand.Create(shared),

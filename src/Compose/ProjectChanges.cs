@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Orchestrator.Compose.Conversion;
 using Orchestrator.Compose.Loading;
+using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Services;
@@ -19,6 +20,9 @@ public sealed record ProjectChanges(
     IReadOnlyList<string> Orphans
 )
 {
+    /// <summary>In the state of <c>orch deploy</c>: the application needs no route to count as deployed.</summary>
+    public const string NoSiteKey = "no-site";
+
     /// <summary>Never deletes a claim.</summary>
     /// <param name="changed">The ConfigMaps and Secrets that get other content.</param>
     /// <param name="reruns">Whether a Job is replaced although it has not changed.</param>
@@ -122,7 +126,9 @@ public sealed record ProjectChanges(
 
     /// <summary>Whether the project's services run by <c>orch deploy</c>.</summary>
     public static bool IsDeployed(Project project, IReadOnlyList<Resource> live) =>
-        live.Any(each => each.Name == ComposeNames.DeployStateOf(project.Name ?? "")) && live.OfType<Ingress>().Any();
+        live.OfType<ConfigMap>().FirstOrDefault(each => each.Name == ComposeNames.DeployStateOf(project.Name ?? ""))
+            is { } state
+        && (live.OfType<Ingress>().Any() || state.Data.ContainsKey(NoSiteKey));
 
     /// <summary>Null for what several services may share.</summary>
     public static string? ServiceOf(Resource resource) =>

@@ -148,6 +148,7 @@ static class NetworkFindings
             )
             .Append((Route: "the default backend", Backend: ingress.Spec.DefaultBackend))
             .Where(each => each.Backend?.Service.Name.Length > 0)
+            .Where(_ => !ingress.Metadata.Annotations.ContainsKey(IngressSettings.MaintenanceKey)) // it needs no pod then
             .Select(each =>
                 (each.Route, new ResourceKey(Service.KindName, ingress.Namespace, each.Backend!.Service.Name))
             ); // filtered above

@@ -38,6 +38,7 @@ static class RegistryHosting
             .AddSingleton<ILeaderTask>(static provider => provider.GetRequiredService<ManifestArchitectures>())
             .AddSingleton<ILeaderTask, ImageOwnerTask>()
             .AddSingleton<IAdmissionPlugin, ImageAdmission>()
+            .AddSingleton<IAdmissionPlugin, PreviewImageAdmission>()
             .AddSingleton<ClusterRegistry>()
             .AddSingleton<RegistryTokens>()
             .AddSingleton<RegistryBackup>()

@@ -35,6 +35,8 @@ public sealed class DeployCommandTests
     [InlineData("", "name the site's host with --host")]
     [InlineData("--ttl 1d", "needs --preview")]
     [InlineData("--rollback --port 80", "can't be combined with --port")]
+    [InlineData("--host shop.test --allow data", "takes KIND:NAME")]
+    [InlineData("--rollback 3", "does not keep release 3")]
     [InlineData("--rollback", "has no earlier release")]
     public async Task A_wrong_command_line_changes_nothing(string flags, string error)
     {

@@ -19,7 +19,11 @@ sealed class LocalNode(string directory) : INodeGateway, IClusterMetrics
 
         async Task ServeAsync()
         {
-            if (call.Exec is { } start)
+            if (call.Exec?.Operation is { Read: not null } or { Write: not null })
+                await LocalVolumes.ServeAsync(directory, call.Exec.Operation, input.Reader, reply =>
+                    output.Writer.TryWrite(new Frame { Data = reply.ToByteString() })
+                );
+            else if (call.Exec is { } start)
                 await RunAsync(start, input.Reader, reply =>
                     output.Writer.TryWrite(new Frame { Data = reply.ToByteString() })
                 );

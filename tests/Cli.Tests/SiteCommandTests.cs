@@ -52,7 +52,6 @@ public sealed class SiteCommandTests
     [InlineData("--redirect shop.test", "is a host of the site")]
     [InlineData("--redirect www.shop.test --preview pr", "a preview has no redirects")]
     [InlineData("--public", "needs --preview")]
-    [InlineData("--preview Fix/a", "would be sent in cleartext")]
     public async Task A_wrong_flag_changes_nothing(string flags, string error)
     {
         await using var cluster = await ApiCluster.StartAsync();

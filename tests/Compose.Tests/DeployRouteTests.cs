@@ -46,10 +46,9 @@ public sealed class DeployRouteTests
     }
 
     [Fact]
-    public void A_login_over_cleartext_is_an_error() =>
-        Assert.Contains(
-            "--public",
-            Assert.Single(Convert(Site with { Issuer = DeploySettings.NoIssuer }, "pr-1").Errors)
+    public void A_preview_of_a_plain_HTTP_site_has_a_login_too() =>
+        Assert.All(Routes(Convert(Site with { Issuer = DeploySettings.NoIssuer }, "pr-1")), route =>
+            Assert.True(PreviewLogin.Guards(route) && route.Spec.Tls.Count == 0)
         );
 
     [Fact]

@@ -25,6 +25,8 @@ public sealed class DeployTests
     )]
     [InlineData("db: {image: db}\n  app: {image: x, expose: [9000, 53/udp]}", "app", 9000)]
     [InlineData("worker: {build: .}\n  api: {build: ., ports: ['1:4000']}", "api", 4000)]
+    [InlineData("db: {image: db, ports: ['5432:5432']}\n  api: {build: ., ports: ['1:4000']}", "api", 4000)]
+    [InlineData("login: {image: proxy, ports: ['4180:4180'], depends_on: [app]}\n  app: {build: .}", "login", 4180)]
     public void The_host_leads_to_the_likely_service_and_port(string services, string service, int port)
     {
         var result = Convert($"services:\n  {services}{Dockerfile}");
@@ -41,6 +43,10 @@ public sealed class DeployTests
 
     [Theory]
     [InlineData("a: {image: x}\n  b: {image: x}", "choose one of a, b with --service")]
+    [InlineData("app: {build: ., ports: ['1:1']}\n  login: {image: proxy, ports: ['2:2']}", "with --service")]
+    [InlineData("app: {build: .}\n  login: {image: proxy, depends_on: [app]}", "with --service")]
+    [InlineData("app: {build: ., networks: [back]}\nnetworks: {back: {internal: true}}", "with --service")]
+    [InlineData("web: {build: .}\n  mail: {image: mailhog, ports: ['8025:8025']}", "with --service")]
     [InlineData("web: {image: x}", "name the port with --port")]
     [InlineData("web: {build: ., volumes: ['.:/app']}", "mounts the source over the image")]
     [InlineData("web: {build: ., labels: ['traefik.http.routers.a.middlewares=login']}", "has Traefik's labels")]
@@ -54,7 +60,7 @@ public sealed class DeployTests
     [InlineData("volumes: ['data:/data'], scale: 2", true)]
     [InlineData("volumes: ['data:/data'], deploy: {update_config: {order: start-first}}", true)]
     [InlineData("deploy: {update_config: {order: stop-first}}", false)]
-    [InlineData("ports: ['2222:22', '3000:3000']", false)]
+    [InlineData("ports: ['0.0.0.0:2222:22', '3000:3000']", false)]
     public void A_service_runs_twice_or_its_requests_wait(string settings, bool runsTwice)
     {
         var result = Convert($"services:\n  web: {{build: ., {settings}}}\nvolumes: {{data: }}{Dockerfile}");
@@ -198,7 +204,7 @@ public sealed class DeployTests
         var text = new JsonArray([.. result.Converted.Objects.Select(each => each.Written.DeepClone())]).ToJsonString();
         Assert.DoesNotContain("2222", text);
         Assert.DoesNotContain("/edge", text);
-        Assert.Equal("orch.internal/shop/web:preview", Deployed.Spec(result, "web").Containers[0].Image);
+        Assert.Equal("orch.internal/shop/preview_builds/web:preview", Deployed.Spec(result, "web").Containers[0].Image);
     }
 
     [Theory]

@@ -7,7 +7,12 @@ namespace Orchestrator.Compose.Tests;
 /// <summary>Converts as <c>orch deploy</c> does, for the tests of what runs beside the site.</summary>
 static class Releases
 {
-    public static readonly DeploySettings Site = new() { Hosts = ["shop.example"], Issuer = "acme" };
+    public static readonly DeploySettings Site = new()
+    {
+        Hosts = ["shop.example"],
+        Issuer = "acme",
+        Service = "web",
+    };
 
     /// <param name="services">Beside web, which is built as the image shop. The first is on line 3.</param>
     /// <param name="image">What is known of each service's image.</param>

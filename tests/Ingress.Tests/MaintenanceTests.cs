@@ -1,6 +1,5 @@
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Outcomes;
-using Orchestrator.Ingress.Tests.Nginx;
 using Orchestrator.Model.Outcomes;
 using Orchestrator.Testing;
 using static Orchestrator.Ingress.Tests.Nginx.ManifestSite;

@@ -17,12 +17,15 @@ public sealed record ConvertedProject(
     /// <summary>Where <c>orch deploy</c> departs from the file.</summary>
     public IReadOnlyList<string> Notes { get; init; } = [];
 
+    /// <summary>The service behind the hosts of <c>orch deploy</c>.</summary>
+    public string? RoutedService { get; init; }
+
     /// <summary>Null for a job without replicas.</summary>
     public ManifestObject? WorkloadOf(ConvertedService service) =>
         Objects.FirstOrDefault(each => service.Workloads.Contains(each.Resource.Key));
 
     public System.Text.Json.Nodes.JsonNode? PodSpecOf(ConvertedService service) =>
-        WorkloadOf(service)?.Written["spec"]?["template"]?["spec"];
+        ProjectChanges.WrittenTemplateOf(WorkloadOf(service)?.Written)?["spec"];
 }
 
 /// <param name="Workloads">One, but for a global job, and for replicas with anonymous volumes.</param>
@@ -130,6 +133,9 @@ public sealed record ConversionTarget(string Namespace)
 
     /// <summary><c>orch deploy</c> sets the rollouts afterwards, so warnings about Compose's do not apply.</summary>
     public bool IsForDeploy { get; init; }
+
+    /// <summary>Null if all routes are in the file.</summary>
+    public SiteRoutes? Site { get; init; }
 
     /// <summary>The image that each service runs in place of its own, once that is built.</summary>
     public IReadOnlyDictionary<string, string> Images { get; init; } = new Dictionary<string, string>();

@@ -26,7 +26,7 @@ static class Networks
 
     public static void Convert(PodDraft pod, IReadOnlyList<PublishedPort> published)
     {
-        var routed = string.Join(',', new TraefikRoutes(pod).Convert());
+        var routed = string.Join(',', ServiceRoutes.Convert(pod));
         var mode = pod.Source["network_mode"];
         if (mode.Text == "host")
         {

@@ -1,9 +1,6 @@
-using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using Orchestrator.Compose.Loading;
 using Orchestrator.Compose.Syntax;
-using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Pods;
 
 namespace Orchestrator.Compose.Conversion;
@@ -24,10 +21,11 @@ static partial class ProcessSettings
     public static TimeSpan? Convert(PodDraft pod)
     {
         var source = pod.Source;
-        var (entrypoint, command) = (source["entrypoint"], source["command"].Texts);
+        var (entrypoint, command) = (source["entrypoint"], source["command"]);
+        PrivateValues values = new(pod);
         // An empty entrypoint clears the image's, which only a container's command can do.
         var clears = entrypoint.Exists && entrypoint.Texts is [] or [""];
-        if (clears && command.Count == 0)
+        if (clears && command.Items.Count == 0)
             entrypoint.Error("an empty entrypoint needs a command");
         var drains = pod.Service.IsSwarm && pod.Service.Deploy["update_config"].Exists && !source["pre_stop"].Exists;
         var preStop = drains
@@ -35,8 +33,8 @@ static partial class ProcessSettings
             : Hook(source["pre_stop"]);
         var grace = (source["stop_grace_period"].Seconds ?? GraceSeconds) + (drains ? DrainSeconds : 0L);
         pod.Container.Set(
-            ("command", Literals(clears ? command : entrypoint.Texts)),
-            ("args", clears ? null : Literals(command)),
+            ("command", values.Words(clears ? command : entrypoint)),
+            ("args", clears ? null : values.Words(command)),
             ("workingDir", source["working_dir"].Text),
             ("stdin", Json.Flag(source["stdin_open"].IsTrue)),
             ("stdinOnce", Json.Flag(pod.Service.IsOneOff && source["stdin_open"].IsTrue)),
@@ -57,8 +55,10 @@ static partial class ProcessSettings
         if (source["stop_signal"].Text is { } text && !Signal().IsMatch(text))
             source["stop_signal"].Error("expected a signal such as SIGINT or SIGQUIT, or its number");
         Logging(pod);
-        Environment(pod);
-        return HealthCheck(pod);
+        Environment(pod, values);
+        var unhealthyAfter = HealthCheck(pod, values);
+        values.Write();
+        return unhealthyAfter;
     }
 
     static void Logging(PodDraft pod)
@@ -74,36 +74,22 @@ static partial class ProcessSettings
 
     static JsonArray? Literals(IEnumerable<string> words) => Json.Strings(words.Select(PodDraft.Literal));
 
-    static void Environment(PodDraft pod)
+    static void Environment(PodDraft pod, PrivateValues values)
     {
         var environment = pod.Source["environment"];
         List<JsonNode?> inline = [];
-        JsonObject secret = [];
         SwarmTemplates templates = new(pod);
         // Sorted, so that reordering them restarts nothing. Compose's variables don't refer to each other.
         foreach (var variable in environment.Entries.OrderBy(each => each.Name, StringComparer.Ordinal))
         {
-            if (variable.Node.Text() is not { } value)
-                continue;
-            if (
-                variable.Node?.Tag == Schema.EnvFileTag
-                && VariableName().IsMatch(variable.Name)
-                && (pod.Service.IsLegacy || !SwarmTemplates.IsIn(value))
-            )
-                secret[variable.Name] = System.Convert.ToBase64String(Encoding.UTF8.GetBytes(value));
-            else
+            if (variable.Node.Text() is { } value && !values.TryAdd(variable, value))
                 inline.Add(Json.Object(("name", variable.Name), ("value", templates.Expand(variable, value))));
         }
 
         pod.Container.Set(("env", Json.List(templates.Variables.Concat(inline))));
-        if (secret.Count == 0)
-            return;
-        var name = $"{pod.Service.ObjectName}.env";
-        pod.Project.Manifests.Add(Secret.KindName, name, environment, pod.Service.Name, Json.Object(("data", secret)));
-        pod.Container.Set(("envFrom", Json.List(Json.Object(("secretRef", Json.Object(("name", name)))))));
     }
 
-    static TimeSpan? HealthCheck(PodDraft pod)
+    static TimeSpan? HealthCheck(PodDraft pod, PrivateValues values)
     {
         var check = pod.Source["healthcheck"];
         check.Accept(); // start_interval too: a young container's readiness is probed more often anyway
@@ -120,7 +106,7 @@ static partial class ProcessSettings
         var retries = Positive((int?)check["retries"].Integer) ?? image?.Retries ?? Retries;
         var command = test[0] == "CMD" ? test.Skip(1) : ["/bin/sh", "-c", .. test.Skip(1)];
         pod.Container["readinessProbe"] = Json.Object(
-            ("exec", Json.Object(("command", Literals(command)))),
+            ("exec", Json.Object(("command", values.Check(check["test"]) ?? Literals(command)))),
             ("periodSeconds", interval),
             ("timeoutSeconds", timeout),
             ("failureThreshold", retries)
@@ -161,7 +147,4 @@ static partial class ProcessSettings
         RegexOptions.IgnoreCase
     )]
     private static partial Regex Signal();
-
-    [GeneratedRegex(@"^[A-Za-z_][A-Za-z0-9_]{0,252}\z")]
-    private static partial Regex VariableName();
 }

@@ -176,9 +176,11 @@ static class ProjectCopies
     }
 
     static bool IsPrivate(MountedFile file) =>
-        !file.Entry.Mode.HasFlag(UnixFileMode.OtherRead)
-        || Path.GetFileName(file.Source).StartsWith(".env", StringComparison.Ordinal)
-        || Path.GetExtension(file.Source) is ".env" or ".key" or ".pem";
+        !file.Entry.Mode.HasFlag(UnixFileMode.OtherRead) || HasPrivateName(file.Source);
+
+    public static bool HasPrivateName(string path) =>
+        Path.GetFileName(path).StartsWith(".env", StringComparison.Ordinal)
+        || Path.GetExtension(path) is ".env" or ".key" or ".pem";
 
     static string KeyOf(string path) =>
         path.Length <= 200

@@ -1,5 +1,6 @@
 using System.Text;
 using Orchestrator.Compose.Files;
+using Orchestrator.Compose.Syntax;
 using Orchestrator.Model.Configuration;
 
 namespace Orchestrator.Compose.Conversion;
@@ -24,7 +25,9 @@ static class SecretsAndConfigs
     public static byte[]? Read(ProjectScope project, Setting resource)
     {
         if (resource["file"] is { Text: { } path } file)
-            return project.Files.Read(path, MaxBytes, file.Place, file.Path);
+            return file.Path.StartsWith("secrets.", StringComparison.Ordinal)
+                ? project.Files.ReadPrivate(path, MaxBytes, file.Place, file.Path)
+                : project.Files.Read(path, MaxBytes, file.Place, file.Path);
         if (resource["content"] is { Exists: true } content)
             return Encoding.UTF8.GetBytes(content.Text ?? "");
         if (resource["environment"].Text is not { } variable)
@@ -36,11 +39,27 @@ static class SecretsAndConfigs
         return null;
     }
 
+    static bool HoldsVariables(ProjectScope project, Setting resource) =>
+        ((string[])["content", "environment"]).Any(key =>
+            resource.Node.Get(key) is { } value && project.Project.VariableUses.Contains(value.Place)
+        );
+
+    /// <summary>Moving what a ConfigMap has already would restart the pods, and hide nothing.</summary>
+    static bool IsShown(ProjectScope project, Setting resource, string name) =>
+        project
+            .Target.Cluster?.Live.OfType<ConfigMap>()
+            .Any(map =>
+                map.Data.TryGetValue(name, out var shown)
+                && Encoding.UTF8.GetBytes(shown).AsSpan().SequenceEqual(Read(project, resource))
+            ) == true;
+
     static void Mount(PodDraft pod, Setting use, string section, string kind, string directory)
     {
         var resource = pod.Project.Root[section][use["source"].Text ?? ""];
         var name = pod.Project.ObjectNameOf(resource);
         resource["labels"].Accept(); // they describe it, and nothing acts on them
+        if (HoldsVariables(pod.Project, resource) && !IsShown(pod.Project, resource, name))
+            kind = Secret.KindName;
         if (resource["external"].IsTrue)
             pod.Project.Manifests.Require(kind, name, resource);
         else if (Read(pod.Project, resource) is { } content)

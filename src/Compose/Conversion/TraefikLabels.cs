@@ -37,6 +37,10 @@ sealed class TraefikLabels
     /// <summary>A Traefik service whose configuration file can't be read; null if there is none.</summary>
     public string? Unread { get; }
 
+    /// <summary>Whether a Traefik may restrict requests that no router's labels do.</summary>
+    public bool MayGuardAll =>
+        Unread is not null || _flags.Any(flag => flag.Key.Split('.') is ["entrypoints", _, "http", "middlewares"]);
+
     public static IEnumerable<Setting> Of(ServiceShape service) =>
         service
             .Source["labels"]

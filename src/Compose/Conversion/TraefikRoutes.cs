@@ -1,9 +1,8 @@
 using System.Globalization;
-using Orchestrator.Model.Services;
 
 namespace Orchestrator.Compose.Conversion;
 
-/// <summary>Converts the Traefik routers in a service's labels to Ingresses. What can't be enforced blocks its route.</summary>
+/// <summary>Reads the Traefik routers in a service's labels as routes. What can't be enforced blocks its route.</summary>
 sealed class TraefikRoutes(PodDraft pod)
 {
     const string PortOption = "loadbalancer.server.port",
@@ -16,8 +15,7 @@ sealed class TraefikRoutes(PodDraft pod)
     /// <summary>A router with middlewares whose requests are not known: any other route may get them.</summary>
     Setting? _unknownGuard;
 
-    /// <returns>The ports of the service to which routes lead.</returns>
-    public IReadOnlyList<int> Convert()
+    public OrderedDictionary<RouteMatch, RouteDraft> Read()
     {
         if (TraefikLabels.IsTraefik(pod.Service))
             pod.Source["image"]
@@ -41,7 +39,8 @@ sealed class TraefikRoutes(PodDraft pod)
             Add(router);
         if (_routes.Count > TraefikRule.MaxMatches)
             pod.Source.Error($"its labels have more than {TraefikRule.MaxMatches} routes");
-        return _routes.Count == 0 ? [] : Write();
+        BlockUnguarded();
+        return _routes;
     }
 
     static bool IsRead(string label) =>
@@ -68,10 +67,9 @@ sealed class TraefikRoutes(PodDraft pod)
         label.Name.EndsWith(".loadbalancer.passhostheader", StringComparison.OrdinalIgnoreCase)
         && TraefikLabels.IsTrue(label.Text);
 
-    List<int> Write()
+    void BlockUnguarded()
     {
-        var name = $"{pod.Service.ObjectName}-routed";
-        foreach (var (match, route) in _routes)
+        foreach (var route in _routes.Values)
         {
             if (_unknownGuard is not null)
                 route.Block(_unknownGuard, "a middleware of this router");
@@ -81,19 +79,7 @@ sealed class TraefikRoutes(PodDraft pod)
                     $"the configuration file of {traefik}",
                     "mount it from the project as YAML, or remove that service"
                 );
-            pod.Project.RouteOwners.Check(pod.Service, match, route);
-            route.Write(name);
         }
-
-        if (pod.Service.NetworkOwner is null && pod.Source["network_mode"].Text != "none")
-            pod.RoutedPort = _routes.Values.Where(route => !route.IsBlocked).Min(route => route.Backend.KnownPort);
-        List<int> ports = [.. _routes.Values.Select(route => route.Backend.Port).Distinct().Order()];
-        var spec = Json.Object(
-            ("selector", Json.Map(pod.Project.LabelsOf(pod.Service))),
-            ("ports", Json.List(ports.Select(port => Json.Object(("name", $"http-{port}"), ("port", port)))))
-        );
-        pod.Project.Manifests.Add(Service.KindName, name, pod.Source, pod.Service.Name, Json.Object(("spec", spec)));
-        return ports;
     }
 
     void Add(TraefikObject router)

@@ -10,12 +10,10 @@ using static Orchestrator.Compose.Syntax.Nodes;
 namespace Orchestrator.Compose.Deploy;
 
 /// <summary>Rewrites a project into the Compose file that its user would otherwise write for production, or for a preview.</summary>
-sealed class DeployProject(ProjectScope scope, DeployTarget deploy)
+/// <param name="lastRouted">The service behind the hosts so far.</param>
+sealed class DeployProject(ProjectScope scope, DeployTarget deploy, string? lastRouted)
 {
-    /// <summary>In the labels that stand for <c>--host</c>.</summary>
-    public const string Router = "orch-deploy";
-
-    /// <summary>Stands for the star of a wildcard host, which a rule can't have.</summary>
+    /// <summary>Stands for the star of a wildcard host, which a name can't have.</summary>
     public const string Wildcard = "x--wildcard";
 
     /// <summary>The services that get requests from the ingress.</summary>
@@ -24,12 +22,16 @@ sealed class DeployProject(ProjectScope scope, DeployTarget deploy)
     /// <summary>The services that are built here, and that the routed ones depend on, with their ports.</summary>
     public Dictionary<string, (int Main, List<int> All)> Backends { get; } = [];
 
+    /// <summary>Null without <c>--host</c>.</summary>
+    public SiteRoutes? Site { get; private set; }
+
     public List<string> Notes { get; } = [];
 
     public static string ImageOf(DeployTarget deploy, string project, string name) =>
         NamespaceImages.NameOf(
             deploy.Application,
-            ComposeNames.ObjectName(project) is var own && own == deploy.Application ? name : $"{own}/{name}"
+            (deploy.Preview is null ? "" : $"{PreviewNames.ImageFolder}/")
+                + (ComposeNames.ObjectName(project) is var own && own == deploy.Application ? name : $"{own}/{name}")
         )
         // Pods name digests, so one tag does for all previews, and none is left behind.
         + (deploy.Preview is null ? "" : $":{PreviewNames.ImageTag}");
@@ -43,7 +45,7 @@ sealed class DeployProject(ProjectScope scope, DeployTarget deploy)
                 scope.Traefik.IsEnabled(each) && TraefikLabels.ObjectsOf(each, "routers").Any()
             )
         );
-        root = WithRoute(root);
+        root = scope.Project.OneOff is null ? WithSite(root) : root;
         FindBackends();
         var images = BuiltImages();
         root = root.Change("services", all =>
@@ -62,50 +64,40 @@ sealed class DeployProject(ProjectScope scope, DeployTarget deploy)
         return scope.Project with { Root = root };
     }
 
-    Node WithRoute(Node root)
+    Node WithSite(Node root)
     {
         var (hosts, services) = (deploy.Settings.Hosts, scope.Root["services"]);
         if (hosts.Count == 0)
         {
-            if (Routed.Count == 0)
-                services.Error("none has a route; name the site's host with --host, which later runs remember");
+            if (Routed.Count == 0 && !deploy.Settings.HasNoSite)
+                services.Error(
+                    "none has a route; name the site's host with --host, or use --host none if there is no site. Later runs remember that"
+                );
             return root;
         }
 
-        if (WebService.Choose(scope, deploy.Settings.Service) is not { } web)
+        if (WebService.Choose(scope, deploy.Settings.Service, lastRouted) is not { } web)
             return root;
         // A second route would lead past the access rules of the first.
         if (TraefikLabels.Of(web).Any())
             web.Source.Error(
                 "has Traefik's labels, so its hosts come from them; remove them, or deploy with --host none"
             );
+        else if (!TraefikLabels.IsTraefik(web) && scope.Traefik.MayGuardAll)
+            web.Source.Error(
+                "--host would lead past the middlewares of the file's Traefik; remove that service, or route by its labels with --host none"
+            );
         var port = deploy.Settings.Port ?? WebService.PortOf(scope, web);
         if (port is null && scope.IsFinal)
             web.Source.Error("its port is not known; add EXPOSE to its Dockerfile, or name the port with --port");
         Routed.Add(web);
-        if (WebService.TargetsOf(web.Source.Node.Get("ports").Items()).Contains($"{port}/tcp"))
-            Notes.Add($"port {port} of {web.Name} is served by the ingress, and is not published");
-        var (place, own) = (web.Source.Place, $"{Router}-{web.ObjectName}");
-        var rule = string.Join(
-            " || ",
-            hosts.Select(host => $"Host(`{host.Replace("*", Wildcard, StringComparison.Ordinal)}`)")
+        Site = new(web.Name, [.. hosts.Select(host => host.Replace("*", Wildcard, StringComparison.Ordinal))], port);
+        if (deploy.Settings.Service is null && lastRouted != web.Name && scope.Project.Selected.Count > 1)
+            Notes.Add($"{hosts[0]} leads to {web.Name}; --service chooses another");
+        // The ingress is the way in: a port of the node would bypass TLS, and keep a second pod from starting.
+        return root.Change("services", all =>
+            all.Change(web.Name, service => Unpublished(service, each => WebService.TargetOf(each) == $"{port}/tcp"))
         );
-        return root.Change("services", all => all.Change(
-                web.Name,
-                service =>
-                    // The ingress is the way in: a port of the node would bypass TLS, and keep a second pod from starting.
-                    Unpublished(service, each => each == $"{port}/tcp")
-                        .With(
-                            "labels",
-                            (service.Get("labels") ?? Mapping(place))
-                                .With("traefik.enable", Scalar(place, "true"))
-                                .With($"traefik.http.routers.{own}.rule", Scalar(place, rule))
-                                .With(
-                                    $"traefik.http.services.{own}.loadbalancer.server.port",
-                                    Scalar(place, $"{port ?? 80}")
-                                )
-                        )
-            ));
     }
 
     void FindBackends()
@@ -163,12 +155,56 @@ sealed class DeployProject(ProjectScope scope, DeployTarget deploy)
         else if (images.TryGetValue(Untagged(service.Get("image").Text() ?? ""), out var built))
             service = service.With("image", Scalar(place, built));
 
-        // Docker's default would leave the site down after one crash.
-        if (shape is { Restart: null, IsSwarm: false } && (Routed.Contains(shape) || Backends.ContainsKey(shape.Name)))
+        // Docker's default would leave the application down after one crash.
+        var isMain = Routed.Count == 0 && service.Get("build") is not null && !shape.MustComplete;
+        if (
+            shape is { Restart: null, IsSwarm: false }
+            && (isMain || Routed.Contains(shape) || Backends.ContainsKey(shape.Name))
+        )
             service = service.WithDefault("restart", "always");
-        if (deploy.Preview is not null && service.Get("ports").Items().Count > 0)
+        if (deploy.Preview is null)
+            return shape.IsOneOff ? service : Unpublished(service, port => IsClosed(shape, port));
+        RejectMountedEnvFiles(shape);
+        if (service.Get("ports").Items().Count > 0)
             Notes.Add($"{shape.Name} publishes no ports in a preview, since they are production's");
-        return deploy.Preview is null ? service : Unpublished(service, _ => true);
+        return Unpublished(service, _ => true);
+    }
+
+    /// <summary>Most ports of a Compose file are meant for a developer's machine. One that is open already stays so.</summary>
+    bool IsClosed(ServiceShape shape, Node port)
+    {
+        if (port.Get("host_ip") is not null)
+            return false;
+        var (target, published) = (port.Get("target").Text(), port.Get("published").Text());
+        var name = $"{published ?? target}/{port.Get("protocol").Text()}";
+        var written = $"{published ?? target}:{target}";
+        if (!scope.LiveOf(shape).Select(ProjectChanges.AppliedOf).SelectMany(Exposure.PortsOf).Contains(name))
+        {
+            Notes.Add(
+                $"port {target} of {shape.Name} is not published; write 0.0.0.0:{written} to open it to everyone"
+            );
+            return true;
+        }
+
+        scope.Project.Diagnostics.Warn(
+            port.Place,
+            shape.Source["ports"].Path,
+            $"is still open to everyone; remove it to close it, or write 0.0.0.0:{written}"
+        );
+        return false;
+    }
+
+    void RejectMountedEnvFiles(ServiceShape shape)
+    {
+        foreach (var mount in shape.Source["volumes"].Items.Where(each => each["type"].Text == "bind"))
+        {
+            var path = scope.Files.Absolute(mount["source"].Text ?? "", scope.Project.Directory);
+            if (
+                scope.Files.Import?.Paths.Contains(path) == true
+                && !path.EndsWith(scope.Files.Import.Suffix, StringComparison.Ordinal)
+            )
+                mount.Error("would give the preview production's values; use env_file or secrets instead of the mount");
+        }
     }
 
     /// <summary>A Dockerfile may start from another service's image, by the name that it has lost.</summary>
@@ -213,9 +249,9 @@ sealed class DeployProject(ProjectScope scope, DeployTarget deploy)
         image.EndsWith(":latest", StringComparison.Ordinal) ? image[..^":latest".Length] : image;
 
     /// <summary>The ports stay exposed, which tells a server from a job.</summary>
-    static Node Unpublished(Node service, Func<string, bool> chosen)
+    static Node Unpublished(Node service, Func<Node, bool> chosen)
     {
-        var ports = service.Get("ports").Items().ToLookup(port => chosen(WebService.TargetsOf([port]).Single()));
+        var ports = service.Get("ports").Items().ToLookup(chosen);
         if (!ports[true].Any())
             return service;
         var exposed = WebService.TargetsOf(ports[true]).Select(port => Scalar(service.Place, port));

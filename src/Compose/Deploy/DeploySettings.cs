@@ -43,7 +43,10 @@ public sealed record DeploySettings
 
     public IReadOnlyList<string> Profiles { get; set; } = [];
 
-    /// <summary>The folder had no Compose file, and its <c>.env</c> gave the variables.</summary>
+    /// <inheritdoc cref="Files"/>
+    public IReadOnlyList<string> AllowedPaths { get; set; } = [];
+
+    /// <summary>What release 0.4 noted of a folder without a Compose file. The release has the variables now.</summary>
     public bool UsesDotEnv { get; set; }
 
     /// <summary>In place of the preview's name before the first host.</summary>

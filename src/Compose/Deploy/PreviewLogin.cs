@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using Orchestrator.Compose.Conversion;
-using Orchestrator.Compose.Syntax;
 using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Services;
 using static Orchestrator.Compose.Deploy.ReleaseDraft;
@@ -44,22 +43,16 @@ public static class PreviewLogin
         route.Metadata.Annotations.GetValueOrDefault(Nginx + "auth-secret") == SecretName;
 
     /// <summary>A route with a login of its own keeps that. Its other rules, such as source ranges, hold beside this one.</summary>
-    internal static void Require(ReleaseDraft draft, JsonObject route, Diagnostics diagnostics)
+    internal static void Require(JsonObject route)
     {
         var annotations = AnnotationsOf(route);
         if (annotations.ContainsKey(Nginx + "auth-type"))
             return;
-        if (route["spec"]?["tls"] is null)
-            diagnostics.Error(
-                draft.PlaceOf(route),
-                "",
-                $"{ReleaseRoutes.HostOf(route)} has no HTTPS, so the preview's password would be sent in cleartext; give it a certificate (--issuer, or Traefik's tls.certresolver), or deploy without a login by --public"
-            );
         annotations.Set(
             (Nginx + "auth-type", "basic"),
             (Nginx + "auth-secret", SecretName),
             (Nginx + "auth-realm", "Preview"),
-            (Nginx + "force-ssl-redirect", "true")
+            (Nginx + "force-ssl-redirect", route["spec"]?["tls"] is null ? null : "true")
         );
     }
 }

@@ -4,7 +4,9 @@ using Orchestrator.Compose.Loading;
 using Orchestrator.Compose.Syntax;
 using Orchestrator.Manifests;
 using Orchestrator.Model;
+using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Services;
 
 namespace Orchestrator.Compose.Deploy;
 
@@ -12,31 +14,42 @@ namespace Orchestrator.Compose.Deploy;
 public static class ReleaseConverter
 {
     /// <inheritdoc cref="ProjectConverter.Convert(Project, ConversionTarget)"/>
-    public static ConvertedProject Convert(Project project, ConversionTarget target, DeployTarget deploy)
+    /// <param name="lastRouted">The service behind the hosts so far.</param>
+    public static ConvertedProject Convert(
+        Project project,
+        ConversionTarget target,
+        DeployTarget deploy,
+        string? lastRouted = null
+    )
     {
         target = target with { IsForDeploy = true };
         ProjectScope scope = new(project, target);
-        DeployProject rewriter = new(scope, deploy);
-        var converted = ProjectConverter.Convert(rewriter.Rewrite(), target);
+        var live = target.Cluster?.Live ?? [];
+        ServiceVariables.RequireAll(project);
+        DeployProject rewriter = new(scope, deploy, lastRouted);
+        var rewritten = rewriter.Rewrite();
+        var converted = ProjectConverter.Convert(rewritten, target with { Site = rewriter.Site });
         ReleaseDraft draft = new(converted.Objects);
-        var web =
-            deploy.Settings.Hosts.Count > 0 && rewriter.Routed is [.., var last]
-                ? ComposeNames.LabelValue(last.Name)
-                : null;
-        ReleaseRoutes.Convert(draft, deploy, web, project.Diagnostics);
+        var web = rewriter.Site is { } site ? ComposeNames.LabelValue(site.Service) : null;
         ReleaseRollouts rollouts = new(draft, scope, deploy.Settings);
-        rewriter.Routed.ForEach(rollouts.OfRouted);
-        foreach (var (name, (main, all)) in rewriter.Backends)
-            rollouts.OfBackend(scope.Services[name], main, all);
-        rollouts.OfAll();
+        if (project.OneOff is null)
+        {
+            ReleaseRoutes.Convert(draft, deploy, web, project.Diagnostics);
+            rewriter.Routed.ForEach(rollouts.OfRouted);
+            foreach (var (name, (main, all)) in rewriter.Backends)
+                rollouts.OfBackend(scope.Services[name], main, all);
+            rollouts.OfAll();
+            ReleaseRoutes.AddRedirects(draft, deploy, project.Diagnostics);
+        }
+
         if (deploy.Preview is not null)
             PreviewIsolation.Check(draft, project.Diagnostics);
-        ReleaseHandover.KeepPorts(draft, target.Cluster?.Live ?? []);
-        ReleaseHandover.KeepConfiguration(draft, target.Cluster?.Live ?? []);
+        var scaled = TakeOver(draft, live, isRollback: false);
         return converted with
         {
             Objects = draft.Read(target.Namespace, project.Diagnostics),
-            Notes = [.. rewriter.Notes, .. rollouts.Notes],
+            Notes = [.. rewriter.Notes, .. rollouts.Notes, .. scaled],
+            RoutedService = web,
             Services =
             [
                 .. converted.Services.Select(service =>
@@ -70,38 +83,79 @@ public static class ReleaseConverter
         ReleaseDraft draft = new(
             release.Manifests.Select(json => new ManifestObject(
                 new("the earlier release", 0, 0),
-                json,
+                InNamespace(json),
                 new Namespace()
             ))
         );
-        ReleaseHandover.KeepPorts(draft, live);
+        TakeOver(draft, live, isRollback: true);
         var objects = draft.Read(@namespace, diagnostics);
-        // Whoever may edit the namespace can write a release, and the user who applies it may have more rights.
-        var granted = live.SelectMany(RestrictedIn).ToHashSet();
         foreach (var (place, _, resource) in objects)
         {
-            if (!Release.Includes(resource) || resource.Namespace != @namespace)
+            if (
+                !(Release.Includes(resource) || resource is ConfigMap or Secret { Type: SecretTypes.Opaque })
+                || resource.Namespace != @namespace
+            )
                 diagnostics.Error(place, "", $"{resource.Key} is no part of a release");
-            else if (RestrictedIn(resource).FirstOrDefault(each => !granted.Contains(each)) is { } more)
+        }
+
+        CheckRights(objects, live, diagnostics);
+        return objects;
+
+        JsonObject InNamespace(JsonObject stored)
+        {
+            var json = stored.DeepClone().AsObject();
+            ReleaseDraft.At(json, "metadata")["namespace"] ??= @namespace;
+            return json;
+        }
+    }
+
+    /// <summary>Whoever may edit the namespace can write a release, and the user who applies it may have more rights.</summary>
+    /// <param name="nodeAddresses">Those that a new conversion gives to published ports.</param>
+    public static void CheckRights(
+        IEnumerable<ManifestObject> objects,
+        IReadOnlyList<Resource> live,
+        Diagnostics diagnostics,
+        params IEnumerable<string> nodeAddresses
+    )
+    {
+        var granted = live.SelectMany(RestrictedIn).ToHashSet();
+        foreach (var service in live.OfType<Service>().Where(each => RestrictedIn(each).Any()))
+            granted.UnionWith(nodeAddresses.SelectMany(address => Listeners(service, address)));
+        foreach (var (place, _, resource) in objects)
+        {
+            if (RestrictedIn(resource).FirstOrDefault(each => !granted.Contains(each)) is { } more)
                 diagnostics.Error(
                     place,
                     "",
-                    $"{resource.Key} has {more}, which the application does not use now; see `orch rollback`"
+                    $"{resource.Key} has {more}, which the application does not use now; deploy it from its folder"
                 );
         }
+    }
 
-        return objects;
+    /// <returns>Notes for the user.</returns>
+    static List<string> TakeOver(ReleaseDraft draft, IReadOnlyList<Resource> live, bool isRollback)
+    {
+        ReleaseRoutes.KeepMaintenance(draft, live);
+        ReleaseHandover.KeepPorts(draft, live);
+        ReleaseAssets.Keep(draft, live);
+        ReleaseHandover.KeepConfiguration(draft, live);
+        ReleaseHandover.ReplaceExited(draft, live);
+        draft.Mark(isRollback);
+        return ReleaseHandover.KeepScale(draft, live);
     }
 
     /// <summary>External IPs and network volumes, which need rights beyond those of an editor.</summary>
     static IEnumerable<string> RestrictedIn(Resource resource)
     {
-        var spec = JsonNode.Parse(ModelJson.Encode(resource))?["spec"];
-        return (spec?["externalIPs"]?.AsArray() ?? [])
-            .Concat(
-                ReleaseDraft.Items(spec?["template"]?["spec"], "volumes").Select(each => each["nfs"] ?? each["iscsi"])
-            )
-            .Select(each => each?.ToJsonString())
-            .OfType<string>();
+        var json = JsonNode.Parse(ModelJson.Encode(resource));
+        return resource is Service service
+            ? (json?["spec"]?["externalIPs"]?.AsArray() ?? []).SelectMany(address => Listeners(service, $"{address}"))
+            : ReleaseDraft
+                .Items(ProjectChanges.WrittenTemplateOf(json)?["spec"], "volumes")
+                .Select(each => (each["nfs"] ?? each["iscsi"])?.ToJsonString())
+                .OfType<string>();
     }
+
+    static IEnumerable<string> Listeners(Service service, string address) =>
+        service.Spec.Ports.Select(port => $"the address {address}:{port.Port}");
 }

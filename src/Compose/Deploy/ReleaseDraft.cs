@@ -45,6 +45,8 @@ sealed class ReleaseDraft(IEnumerable<ManifestObject> objects)
     public IEnumerable<JsonObject> Of(string? service, string kind) =>
         OfKind(kind).Where(each => ServiceOf(each) == service);
 
+    public void Add(Place place, JsonObject json) => _objects.Add((place, json));
+
     public Place PlaceOf(JsonObject json) => _objects.Find(each => each.Json == json).Place;
 
     /// <summary>Tells a diagnosis which command undoes a change, and whether the last one was itself an undo.</summary>

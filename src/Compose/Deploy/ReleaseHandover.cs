@@ -135,8 +135,10 @@ static partial class ReleaseHandover
             .ToLookup(each => (each.Kind, Version().Replace(each.Name, "")));
         foreach (var json in draft.OfKind(Secret.KindName).Concat(draft.OfKind(ConfigMap.KindName)))
         {
-            var key = (Kind: $"{json["kind"]}", Name: NameOf(json));
-            if (!references.Contains(key))
+            // A stored release has the name that was free at its time.
+            var written = (Kind: $"{json["kind"]}", Name: NameOf(json));
+            var key = written with { Name = Version().Replace(written.Name, "") };
+            if (!references.Contains(written))
                 continue;
             var name = versions[key].FirstOrDefault(each => HasContent(each, json))?.Name
                 ?? Enumerable
@@ -144,7 +146,7 @@ static partial class ReleaseHandover
                     .Select(number => number == 1 ? key.Name : $"{key.Name}.v{number}")
                     .First(free => versions[key].All(each => each.Name != free));
             At(json, "metadata")["name"] = name;
-            foreach (var (_, holder, field) in references[key])
+            foreach (var (_, holder, field) in references[written])
                 holder[field] = name;
         }
 

@@ -51,7 +51,6 @@ sealed class ReleaseRollouts(ReleaseDraft draft, ProjectScope scope, DeploySetti
         {
             foreach (var (name, number) in ports)
                 Declare(workload, number, name);
-            WithoutRouteLabels(workload);
             var port = ports[$"{ReleaseRoutes.PathOf(first)["backend"]?["service"]?["port"]?["name"]}"];
             // A health check knows the application better, but not the port that requests go to.
             if (scope.HealthTestOf(service).Count > 0)
@@ -261,22 +260,5 @@ sealed class ReleaseRollouts(ReleaseDraft draft, ProjectScope scope, DeploySetti
 
         static JsonObject? Header(string name, string? value) =>
             value is null ? null : Json.Object(("name", name), ("value", value));
-    }
-
-    static void WithoutRouteLabels(JsonObject workload)
-    {
-        var metadata = At(workload, "spec", "template", "metadata");
-        var maps = ((string[])["labels", "annotations"]).Select(key => metadata[key]).OfType<JsonObject>().ToList();
-        if (!maps.Exists(map => map.Any(each => each.Key.Contains(DeployProject.Router, StringComparison.Ordinal))))
-            return;
-        foreach (var map in maps)
-        {
-            foreach (
-                var key in map.Select(each => each.Key)
-                    .Where(key => key.StartsWith(TraefikLabels.Prefix, StringComparison.Ordinal))
-                    .ToList()
-            )
-                map.Remove(key);
-        }
     }
 }

@@ -55,7 +55,7 @@ public static class ReleaseRoutes
             if (issuer is not null || route["spec"]?["tls"] is not null)
                 At(route, "spec")["tls"] = TlsOf(host);
             if (deploy is { Preview: not null, Settings.IsPublic: false })
-                PreviewLogin.Require(draft, route, diagnostics);
+                PreviewLogin.Require(route);
         }
     }
 

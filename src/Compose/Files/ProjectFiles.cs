@@ -1,3 +1,4 @@
+using Orchestrator.Compose.Loading;
 using Orchestrator.Compose.Syntax;
 using Orchestrator.Manifests;
 
@@ -12,11 +13,18 @@ sealed class ProjectFiles(IFileReader reader, string workingDirectory, string? h
     /// <summary>For Compose and env files: the YAML reader's limit, at four bytes a character.</summary>
     public const int MaxTextBytes = 6_000_000;
 
-    readonly List<string> _roots = [];
-
     public IFileReader Reader => reader;
 
-    public void Allow(string path) => _roots.Add(reader.RealPath(path));
+    /// <summary>Null unless the project's private values are stored in the cluster.</summary>
+    public VariableImport? Import { get; init; }
+
+    /// <summary>For private files, which belong in no snapshot of the folder.</summary>
+    public ProjectFiles Unrecorded =>
+        field ??= new(Import?.Folder ?? reader, workingDirectory, home, diagnostics) { Roots = Roots };
+
+    List<string> Roots { get; init; } = [];
+
+    public void Allow(string path) => Roots.Add(reader.RealPath(path));
 
     /// <summary>Resolves <c>~</c> and dots, but no links.</summary>
     public string Absolute(string path, string directory) =>
@@ -32,7 +40,7 @@ sealed class ProjectFiles(IFileReader reader, string workingDirectory, string? h
         IsBelow(path, workingDirectory) ? SlashPath.GetRelativePath(workingDirectory, path) : path;
 
     public bool IsInProject(string path) =>
-        reader.RealPath(path) is var real && _roots.Exists(root => IsBelow(real, root));
+        reader.RealPath(path) is var real && Roots.Exists(root => IsBelow(real, root));
 
     /// <summary>What a path leads to; null if there is nothing.</summary>
     public FileEntry? Stat(string path) =>
@@ -72,6 +80,22 @@ sealed class ProjectFiles(IFileReader reader, string workingDirectory, string? h
             if (problem is not null)
                 diagnostics.Error(place, key, $"{Display(path)} {problem}");
         });
+        return content;
+    }
+
+    /// <summary>Reads the file of a secret, or what the cluster has stored for it.</summary>
+    /// <returns>Null after an error.</returns>
+    public byte[]? ReadPrivate(string path, int maxBytes, Place place, string key)
+    {
+        if (Import is null)
+            return Read(path, maxBytes, place, key);
+        var content = Import.OfSecretFile(
+            path,
+            local => Unrecorded.Stat(local) is null ? null : Unrecorded.Read(local, maxBytes, place, key),
+            diagnostics
+        );
+        if (content is null && !diagnostics.HasErrorAt(key))
+            diagnostics.Error(place, key, Import.Missing(path));
         return content;
     }
 

@@ -10,7 +10,16 @@ public sealed record OneOff(string Service, string Name, string Settings, bool W
 /// <summary>Applies <c>--scale</c> and <c>run</c> to the merged files.</summary>
 static class CommandLineServices
 {
-    static readonly string[] NotForOneOff = ["container_name", "scale", "develop", "post_start", "pre_stop", "expose"];
+    static readonly string[] NotForOneOff =
+    [
+        "container_name",
+        "scale",
+        "develop",
+        "post_start",
+        "pre_stop",
+        "expose",
+        "x-schedule",
+    ];
 
     public static Node Scaled(Node project, IReadOnlyDictionary<string, int> replicas) =>
         project.Change("services", all => all.Map(

@@ -60,20 +60,19 @@ static class Defaults
                 var path = item.Text() ?? item.Get("path").Text() ?? "/dev/null";
                 files.Guard(item.Place, key, () =>
                 {
-                    if (
-                        loader.Limits.IsExceeded
-                        || path == "/dev/null"
-                        || (item.Get("required").Text() == "false" && files.Stat(path) is null)
-                    )
+                    if (loader.Limits.IsExceeded || path == "/dev/null")
                         return;
-                    var text = files.ReadText(path, item.Place, key) ?? "";
-                    loader.ReadEnvFile(
-                        path,
-                        text,
-                        each => variables.GetValueOrDefault(each) ?? own.Get(each).Text(),
-                        values,
-                        item.Get("format") is not null
-                    );
+                    var isRaw = item.Get("format") is not null;
+                    if (source == "label_file")
+                        loader.ReadEnvFile(path, files.ReadText(path, item.Place, key) ?? "", Outer, values, isRaw);
+                    else
+                        loader.AddEnvFile(
+                            (path, item.Get("required").Text() != "false", isRaw),
+                            item.Place,
+                            key,
+                            Outer,
+                            values
+                        );
                 });
             }
 
@@ -84,6 +83,8 @@ static class Defaults
                 )
             );
             return service.With(source, null).With(target, Merging.Merge(read, own));
+
+            string? Outer(string variable) => variables.GetValueOrDefault(variable) ?? own.Get(variable).Text();
         }
     }
 

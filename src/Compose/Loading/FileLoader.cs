@@ -18,7 +18,7 @@ sealed class FileLoader(ProjectFiles files, Diagnostics diagnostics)
     /// <summary>Services in one chain of <c>extends</c>.</summary>
     const int MaxChain = 64;
 
-    readonly Interpolation _interpolation = new(diagnostics);
+    readonly Interpolation _interpolation = new(diagnostics) { Uses = files.Import is null ? null : [] };
     readonly List<string> _including = [];
     int _files;
 
@@ -30,6 +30,9 @@ sealed class FileLoader(ProjectFiles files, Diagnostics diagnostics)
     } = true;
 
     public ProjectLimits Limits { get; } = new(diagnostics);
+
+    /// <summary>Null unless the variables are stored in the cluster.</summary>
+    public List<VariableUse>? Uses => _interpolation.Uses;
 
     public ParsedFile Parse(string path, string? text)
     {
@@ -61,6 +64,39 @@ sealed class FileLoader(ProjectFiles files, Diagnostics diagnostics)
             new EnvFile(files.Display(path), text, outer, values, _interpolation, diagnostics).Read(isRaw);
     }
 
+    /// <summary>Adds the variables of an env file that a Compose file names, or those that are stored for it.</summary>
+    public void AddEnvFile(
+        (string Path, bool IsRequired, bool IsRaw) file,
+        Place place,
+        string key,
+        Func<string, string?> outer,
+        Dictionary<string, string> values
+    )
+    {
+        if (files.Import is not { } import)
+        {
+            if (file.IsRequired || files.Stat(file.Path) is not null)
+                ReadEnvFile(file.Path, files.ReadText(file.Path, place, key) ?? "", outer, values, file.IsRaw);
+            return;
+        }
+
+        var found = import.OfEnvFile(file.Path, Read, diagnostics);
+        if (found is null && file.IsRequired)
+            diagnostics.Error(place, key, import.Missing(file.Path));
+        foreach (var (name, value) in found ?? new Dictionary<string, string>())
+            values[name] = value;
+
+        Dictionary<string, string>? Read(string path)
+        {
+            if (files.Unrecorded.Stat(path) is null)
+                return null;
+            Dictionary<string, string> read = [];
+            var text = files.Unrecorded.ReadText(path, place, key) ?? "";
+            ReadEnvFile(path, text, name => outer(name) ?? values.GetValueOrDefault(name), read, file.IsRaw);
+            return read;
+        }
+    }
+
     public string? Interpolate(Node scalar, string path, IReadOnlyDictionary<string, string> variables) =>
         _interpolation.Expand(scalar.Text() ?? "", variables.GetValueOrDefault, scalar.Place, path);
 
@@ -84,10 +120,31 @@ sealed class FileLoader(ProjectFiles files, Diagnostics diagnostics)
             _including.RemoveAt(_including.Count - 1);
         }
 
+        Uses?.AddRange(Inherited(project, variables));
         return project.Change("services", services =>
             services.Map((_, service) => Defaults.OfPaths(service, directory, variables))
         );
     }
+
+    /// <summary>The variables that a project takes without a dollar sign.</summary>
+    static IEnumerable<VariableUse> Inherited(Node project, IReadOnlyDictionary<string, string> variables) =>
+        (
+            from service in project.Get("services").Entries()
+            from each in service
+                .Value.Get("environment")
+                .Entries()
+                .Concat(service.Value.Get("build").Get("args").Entries())
+            where each.Value.IsNull()
+            select (Name: each.Key, each.Value.Place, Path: $"services.{service.Key}")
+        )
+            .Concat(
+                from section in (string[])["secrets", "configs"]
+                from each in project.Get(section).Entries()
+                let named = each.Value.Get("environment")
+                where named is not null
+                select (Name: named.Text() ?? "", named.Place, Path: $"{section}.{each.Key}")
+            )
+            .Select(each => new VariableUse(each.Name, variables.GetValueOrDefault(each.Name), each.Place, each.Path));
 
     Node Canonical(Node document, string directory, IReadOnlyDictionary<string, string> variables) =>
         (
@@ -126,18 +183,16 @@ sealed class FileLoader(ProjectFiles files, Diagnostics diagnostics)
             return null;
         var directory = include.Get("project_directory").Text() ?? SlashPath.GetDirectoryName(paths[0]) ?? "/";
         var envFiles = include.Get("env_file").Items().Select(Nodes.Text).OfType<string>().ToList();
+        var isNamed = envFiles.Count > 0;
+        Dictionary<string, string> own = [];
         files.Guard(include.Place, "include", () =>
         {
-            if (
-                envFiles.Count == 0
-                && SlashPath.Join(directory, ".env") is var usual
-                && files.Stat(usual)?.Kind == FileKind.File
-            )
+            var usual = SlashPath.Join(directory, ".env");
+            if (!isNamed && files.Stat(usual)?.Kind is (null or FileKind.File))
                 envFiles.Add(usual);
+            foreach (var path in envFiles.Where(path => path != "/dev/null"))
+                AddEnvFile((path, isNamed, false), include.Place, "include", variables.GetValueOrDefault, own);
         });
-        Dictionary<string, string> own = [];
-        foreach (var path in envFiles.Where(path => path != "/dev/null"))
-            ReadEnvFile(path, files.ReadText(path, include.Place, "include") ?? "", variables.GetValueOrDefault, own);
         foreach (var (name, value) in variables)
             own[name] = value;
         return Load([.. paths.Select(path => Open(path, include.Place, "include"))], directory, own).With("name", null);

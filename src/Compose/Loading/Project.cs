@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Orchestrator.Compose.Files;
 using Orchestrator.Compose.Syntax;
+using Orchestrator.Manifests;
 using Orchestrator.Manifests.Text;
 
 namespace Orchestrator.Compose.Loading;
@@ -32,6 +33,25 @@ public sealed record Project
 
     /// <summary>Those of the shell and of <c>.env</c>.</summary>
     public IReadOnlyDictionary<string, string> Variables { get; internal init; } = new Dictionary<string, string>();
+
+    /// <summary>False if no Compose file was named or found.</summary>
+    public bool HasFile { get; internal init; } = true;
+
+    /// <summary>Whether the directory's name stands in for one that the user gave.</summary>
+    public bool IsNamedByDirectory { get; internal init; }
+
+    /// <summary>The override file that was found and not read.</summary>
+    public string? SkippedOverride { get; internal init; }
+
+    /// <summary>Whether any service has a <c>build</c>.</summary>
+    public bool BuildsImages => Root.Get("services").Entries().Any(each => each.Value.Get("build") is not null);
+
+    /// <summary>Empty unless the variables are stored in the cluster.</summary>
+    internal ILookup<Place, VariableUse> VariableUses { get; init; } =
+        Array.Empty<VariableUse>().ToLookup(each => each.Place);
+
+    /// <summary>For commands that act on what is deployed, whatever the folder has now.</summary>
+    public Project NameOnly() => Name is null ? this : new() { Name = Name, Diagnostics = new() };
 
     /// <summary>What a service depends on, whether that has to be healthy or complete, and whether it restarts the service.</summary>
     public IEnumerable<(string Name, bool MustBeReady, bool Restarts)> DependenciesOf(string service) =>

@@ -24,12 +24,14 @@ public sealed class ProjectLoader
     readonly Diagnostics _diagnostics = new();
     readonly ProjectFiles _files;
     readonly FileLoader _loader;
+    string? _skippedOverride;
+    bool _isNamedByDirectory;
 
     ProjectLoader(ProjectOptions options, IFileReader reader)
     {
         _options = options;
         var home = options.Environment.GetValueOrDefault(IsOnWindows ? "USERPROFILE" : "HOME");
-        _files = new(reader, options.WorkingDirectory, home, _diagnostics);
+        _files = new(reader, options.WorkingDirectory, home, _diagnostics) { Import = options.Import };
         _loader = new(_files, _diagnostics);
     }
 
@@ -45,7 +47,10 @@ public sealed class ProjectLoader
         Dictionary<string, string> variables = new(_options.Environment);
         // The .env of the working directory may name the files, and that of their directory adds to it.
         var first = given ?? (paths.Count > 0 ? DirectoryOf(paths[0]) : _options.WorkingDirectory);
-        AddVariables(variables, _options.EnvFiles.Select(Absolute).ToList(), first);
+        if (_options.Import is null)
+            AddVariables(variables, _options.EnvFiles.Select(Absolute).ToList(), first);
+        else
+            variables = Imported(_options.Import, given ?? (paths.Count > 0 ? first : DirectoryWithFile(first)));
         if (paths.Count == 0)
             paths = variables.GetValueOrDefault("COMPOSE_FILE") is [_, ..] list
                 ? Listed(list, variables, first)
@@ -57,11 +62,18 @@ public sealed class ProjectLoader
                 "",
                 "no compose.yaml or docker-compose.yml is here or above; name the file with -f"
             );
-            return new() { Name = NameOf([], variables, null), Diagnostics = _diagnostics };
+            // `orch deploy` names such a folder's application after it.
+            var bare = _files.Stat(SlashPath.Join(first, "Dockerfile")) is null ? null : first;
+            return new()
+            {
+                Name = NameOf([], variables, bare),
+                HasFile = false,
+                Diagnostics = _diagnostics,
+            };
         }
 
         var directory = given ?? DirectoryOf(paths[0]);
-        if (directory != first && _options.EnvFiles.Count == 0)
+        if (directory != first && _options.EnvFiles.Count == 0 && _options.Import is null)
             AddVariables(variables, [], directory);
         foreach (
             var root in _options
@@ -99,6 +111,8 @@ public sealed class ProjectLoader
         );
         if (_loader.Limits.IsExceeded)
             return new() { Name = name, Diagnostics = _diagnostics };
+        var uses = (_loader.Uses ?? []).Where(each => each.Name != "COMPOSE_PROJECT_NAME").ToList();
+        _options.Import?.TakeFromShell(uses, _diagnostics);
         if (_loader.IsComplete)
             new Consistency(project, _diagnostics).Check(enabled);
         if (project.Get("services").Entries().Count == 0 && !_diagnostics.HasErrors)
@@ -115,6 +129,9 @@ public sealed class ProjectLoader
             Directory = directory,
             OneOff = _options.OneOff,
             Variables = variables,
+            VariableUses = uses.ToLookup(each => each.Place),
+            IsNamedByDirectory = _isNamedByDirectory,
+            SkippedOverride = _skippedOverride,
         };
     }
 
@@ -123,19 +140,21 @@ public sealed class ProjectLoader
     static string DirectoryOf(string path) => SlashPath.GetDirectoryName(path) ?? "/";
 
     /// <summary>What the command line names is read wherever it is, and may be a pipe.</summary>
-    string? ReadNamed(string path)
+    string? ReadNamed(string path) => ReadNamed(path, _files);
+
+    string? ReadNamed(string path, ProjectFiles files)
     {
         Place place = new(_files.Display(path), 0, 0);
         if (_options.StandardInput is { } piped && path == Absolute("-"))
             return piped;
         if (!_options.Files.Concat(_options.EnvFiles).Select(Absolute).Contains(path))
-            return _files.ReadText(path, place, "");
+            return files.ReadText(path, place, "");
         byte[]? content = null;
         _files.Guard(place, "", () =>
         {
-            if (_files.Reader.Stat(path) is null or { Kind: FileKind.Directory })
+            if (files.Reader.Stat(path) is null or { Kind: FileKind.Directory })
                 _diagnostics.Error(place, "", "there is no such file");
-            else if ((content = _files.Reader.Read(path, ProjectFiles.MaxTextBytes)) is null)
+            else if ((content = files.Reader.Read(path, ProjectFiles.MaxTextBytes)) is null)
                 _diagnostics.Error(place, "", $"is larger than {ProjectFiles.MaxTextBytes:N0} bytes");
         });
         return content is null ? null : ProjectFiles.Decode(content);
@@ -161,6 +180,27 @@ public sealed class ProjectLoader
             variables.TryAdd(name, value);
     }
 
+    Dictionary<string, string> Imported(VariableImport import, string directory)
+    {
+        foreach (var root in _options.AllowedPaths.Select(Absolute).Append(directory))
+            _files.Allow(root);
+        var named = _options.EnvFiles.Select(Absolute).ToList();
+        return import.ForProject(directory, named, _options.Environment, Read, _diagnostics);
+
+        Dictionary<string, string>? Read(string path)
+        {
+            // Only a file of this command line has to exist.
+            if (!(import.ReplacesMain && named.Contains(path)) && _files.Unrecorded.Stat(path)?.Kind != FileKind.File)
+                return null;
+            Dictionary<string, string> read = [];
+            var text = ReadNamed(path, _files.Unrecorded) ?? "";
+            _loader.ReadEnvFile(path, text, _options.Environment.GetValueOrDefault, read);
+            return read;
+        }
+    }
+
+    string DirectoryWithFile(string start) => Discover(start) is [var file, ..] ? DirectoryOf(file) : start;
+
     List<string> Listed(string list, Dictionary<string, string> variables, string directory)
     {
         var separator =
@@ -183,8 +223,12 @@ public sealed class ProjectLoader
     {
         for (var directory = start; directory is not null; directory = SlashPath.GetDirectoryName(directory))
         {
-            if (First(directory, UsualFiles) is [_] file)
+            if (First(directory, UsualFiles) is not [_] file)
+                continue;
+            if (!_options.SkipsOverride)
                 return [.. file, .. First(directory, UsualOverrides)];
+            _skippedOverride = First(directory, UsualOverrides).Select(_files.Display).FirstOrDefault();
+            return file;
         }
 
         return [];
@@ -221,6 +265,7 @@ public sealed class ProjectLoader
             .LastOrDefault(each => each.Text() is [_, ..]);
         if ((written is null ? "" : _loader.Interpolate(written, "name", variables)) is not { } text)
             return null;
+        _isNamedByDirectory = Normalized(text).Length == 0;
         if (
             ((string[])[text, Path.GetFileName(directory)])
                 .Select(Normalized)

@@ -20,6 +20,12 @@ public sealed record ProjectOptions(string WorkingDirectory, IReadOnlyDictionary
     /// <summary>In place of <c>.env</c>.</summary>
     public IReadOnlyList<string> EnvFiles { get; init; } = [];
 
+    /// <summary>In place of the env files, secret files and the shell; null to read those.</summary>
+    public VariableImport? Import { get; init; }
+
+    /// <summary>Reads an override file only if it is named.</summary>
+    public bool SkipsOverride { get; init; }
+
     public IReadOnlyList<string> Profiles { get; init; } = [];
 
     /// <summary>What may be read beside the directories of the project and its files.</summary>

@@ -16,6 +16,9 @@ sealed class Interpolation(Diagnostics diagnostics)
 
     long _characters;
 
+    /// <summary>If set, it gets the variables that Compose files name, and none that is missing is warned of.</summary>
+    public List<VariableUse>? Uses { get; init; }
+
     /// <param name="isSecret">What follows a bare $ may be the rest of a password, so no warning quotes it.</param>
     /// <returns>Null after an error.</returns>
     public string? Expand(string text, Func<string, string?> lookup, Place place, string path, bool isSecret = false)
@@ -65,8 +68,8 @@ sealed class Interpolation(Diagnostics diagnostics)
 
         string Variable(string name, bool hidesName = false)
         {
-            var value = lookup(name);
-            if (value is null)
+            var value = Lookup(name, isRequired: true);
+            if (value is null && (Uses is null || isSecret))
                 diagnostics.Warn(
                     place,
                     path,
@@ -91,7 +94,7 @@ sealed class Interpolation(Diagnostics diagnostics)
                 return Fail(
                     "invalid variable; write ${NAME}, ${NAME:-default} or ${NAME:?message}, or $$ for a literal $"
                 );
-            var value = lookup(name);
+            var value = Lookup(name, isRequired: false);
             var isSet = value is not null && !(emptyIsUnset && value.Length == 0);
             return (sign, isSet) switch
             {
@@ -101,6 +104,14 @@ sealed class Interpolation(Diagnostics diagnostics)
                 ),
                 _ => value ?? "",
             };
+        }
+
+        string? Lookup(string name, bool isRequired)
+        {
+            var value = lookup(name);
+            if (!isSecret)
+                Uses?.Add(new(name, value, place, path, isRequired));
+            return value;
         }
 
         string? Fail(string message)

@@ -12,6 +12,13 @@ public static partial class OwnKeys
                 "orchestrator",
                 [
                     Annotation(
+                        "assets-from",
+                        "Pod",
+                        User,
+                        "the name of an image volume",
+                        "That image's assets with a content hash in their names are added to the containers' files."
+                    ),
+                    Annotation(
                         "copy-volumes",
                         "Pod",
                         User,

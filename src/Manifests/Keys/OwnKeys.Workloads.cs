@@ -127,6 +127,13 @@ public static partial class OwnKeys
                 "deploy.orchestrator",
                 [
                     Annotation(
+                        "applied-by",
+                        "workloads, Ingress, Service",
+                        Client,
+                        "`deploy` or `rollback`",
+                        "The object is part of a release, which `orch deploy` applied in this way."
+                    ),
+                    Annotation(
                         "branch",
                         "Namespace",
                         Cluster,
@@ -134,6 +141,13 @@ public static partial class OwnKeys
                         "The preview's name was derived from this one."
                     ),
                     Annotation("deployed", "Namespace", Cluster, "a time", "The preview was last deployed then."),
+                    Annotation(
+                        "file-replicas",
+                        "Deployment, StatefulSet",
+                        Client,
+                        "a number",
+                        "The Compose file has this many replicas. Deploys keep the scale that was set until it changes."
+                    ),
                     Annotation(
                         "inherited",
                         "NetworkPolicy",
@@ -147,6 +161,13 @@ public static partial class OwnKeys
                         Cluster,
                         "a namespace",
                         "This is a preview of the application in that namespace."
+                    ),
+                    Label(
+                        "release-of",
+                        "Secret",
+                        Client,
+                        "a project",
+                        "It holds a release of this application, with its variables."
                     ),
                     Annotation(
                         "ttl-seconds",

@@ -9,6 +9,9 @@ public static class ReleaseAnnotations
     public const string Deploy = "deploy",
         Rollback = "rollback";
 
+    /// <summary>On the Secrets that hold releases: their project.</summary>
+    public const string ReleaseOfLabel = "deploy.orchestrator/release-of";
+
     /// <summary>On a workload that was scaled: the number of replicas in the Compose file.</summary>
     public const string FileReplicas = "deploy.orchestrator/file-replicas";
 }

@@ -22,7 +22,7 @@ static class GrpcRules
             ("Cluster", "Get" or "List" or "Watch" or "History" or "Diff" or "RemovedPods" or "Metrics") => new(Users),
             ("Cluster", "Apply" or "Delete" or "Patch" or "Transact" or "Rollback" or "Scale") => new(Users),
             ("Cluster", "Logs" or "Exec" or "Forward" or "HeldPorts") => new(Users),
-            ("Access", "SetPreview") => new(Users),
+            ("Access", "SetPreview" or "ListPreviews") => new(Users),
             ("Planner", "Why" or "Plan" or "ApplyPlan" or "Rebalance") => new(Users),
             ("VolumeInventory", "List" or "Adopt" or "Purge" or "PlanDelete") => new(Users),
             ("BackupContents", "Compare" or "Restore" or "ReadVolume") => new(Users),

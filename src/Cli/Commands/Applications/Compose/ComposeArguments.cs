@@ -4,7 +4,7 @@ namespace Orchestrator.Cli.Commands.Applications.Compose;
 static class ComposeArguments
 {
     static readonly string[] GlobalWithValue =
-        "-f --file -p --project-name --project-directory --profile --env-file --allow-path -n --namespace -s --server --context --kubeconfig --ansi --parallel --progress".Split(
+        "-f --file -p --project-name --project-directory --profile --env-file --allow-path -n --namespace -s --server --context --kubeconfig --ansi --parallel --progress --preview".Split(
             ' '
         );
 
@@ -17,11 +17,11 @@ static class ComposeArguments
     {
         var compose = NextOperand(words, 0, GlobalWithValue);
         var at = NextOperand(words, compose + 1, GlobalWithValue);
-        if (at >= words.Length || words[compose] != "compose")
+        if (at >= words.Length || words[compose] is not ("compose" or "app"))
             return words;
         var (verb, rest) = (words[at], words[(at + 1)..]);
         // Its own flags would be reported first.
-        if (UnsupportedFlags.IsCommand(verb))
+        if (words[compose] == "compose" && UnsupportedFlags.IsCommand(verb))
             return words[..(at + 1)];
         // All that follows the service belongs to its command.
         var end = verb is "exec" or "run"
@@ -32,7 +32,12 @@ static class ComposeArguments
         return
         [
             .. words[..(at + 1)],
-            .. own.Select((word, i) => LongName(verb, word, own.ElementAtOrDefault(i + 1) ?? "")),
+            .. own.Select(
+                (word, i) =>
+                    (words[compose], word) is ("app", "-p")
+                        ? word
+                        : LongName(verb, word, own.ElementAtOrDefault(i + 1) ?? "")
+            ),
             .. command,
         ];
     }

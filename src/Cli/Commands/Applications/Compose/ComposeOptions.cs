@@ -1,5 +1,6 @@
 using System.Collections;
 using System.CommandLine;
+using Orchestrator.Cli.Commands.Applications.Deploy;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Compose.Conversion;
 using Orchestrator.Compose.Files;
@@ -43,7 +44,17 @@ sealed class ComposeOptions(SharedOptions shared)
     readonly HashSet<Problem> _reported = [];
     string? _standardInput;
 
+    /// <summary>Null for the commands that read the project's files.</summary>
+    Option<string>? Preview { get; init; }
+
     public SharedOptions Shared => shared;
+
+    /// <summary>Whether the command is for an application of <c>orch deploy</c>, of which a folder gives only the name.</summary>
+    public bool IsForApplication => Preview is not null;
+
+    /// <inheritdoc cref="IsForApplication"/>
+    public static ComposeOptions ForApplication(SharedOptions shared) =>
+        new(shared) { Preview = new("--preview") { Description = "this preview of the application" } };
 
     /// <summary>Whether the command line of the last <see cref="Load"/> asks for no build output.</summary>
     public bool IsBuildQuiet { get; private set; }
@@ -93,7 +104,11 @@ sealed class ComposeOptions(SharedOptions shared)
 
     public void AddTo(Command compose)
     {
-        foreach (var option in (Option[])[_files, _name, _directory, _profiles, _envFiles, _allowed])
+        foreach (
+            var option in Preview is null
+                ? [_files, _name, _directory, _profiles, _envFiles, _allowed]
+                : (Option[])[_name, Preview]
+        )
         {
             option.Recursive = true;
             compose.Options.Add(option);
@@ -105,7 +120,16 @@ sealed class ComposeOptions(SharedOptions shared)
         string[]? services = null,
         bool withoutDependencies = false,
         Func<ProjectOptions, ProjectOptions>? change = null
-    )
+    ) => IsForApplication ? DeploySource.Load(this, parsed).NameOnly() : LoadFiles(parsed, given =>
+            {
+                given = given with { Services = services ?? [], WithoutDependencies = withoutDependencies };
+                return change?.Invoke(given) ?? given;
+            });
+
+    public Project LoadFiles(ParseResult parsed, Func<ProjectOptions, ProjectOptions> change) =>
+        ProjectLoader.Load(change(Read(parsed)), new LocalFiles());
+
+    public ProjectOptions Read(ParseResult parsed)
     {
         var environment = Environment
             .GetEnvironmentVariables()
@@ -113,7 +137,7 @@ sealed class ComposeOptions(SharedOptions shared)
             .ToDictionary(each => $"{each.Key}", each => $"{each.Value}");
         var files = parsed.GetValue(_files) ?? [];
         IsBuildQuiet = parsed.GetValue(_progress) == "quiet" || _quietBuild.Exists(parsed.GetValue);
-        ProjectOptions options = new(SlashPath.FromLocal(Environment.CurrentDirectory), environment)
+        return new(SlashPath.FromLocal(Environment.CurrentDirectory), environment)
         {
             Files = files,
             StandardInput = files.Contains("-") ? _standardInput ??= Console.In.ReadToEnd() : null,
@@ -122,10 +146,7 @@ sealed class ComposeOptions(SharedOptions shared)
             Profiles = parsed.GetValue(_profiles) ?? [],
             EnvFiles = parsed.GetValue(_envFiles) ?? [],
             AllowedPaths = parsed.GetValue(_allowed) ?? [],
-            Services = services ?? [],
-            WithoutDependencies = withoutDependencies,
         };
-        return ProjectLoader.Load(change?.Invoke(options) ?? options, new LocalFiles());
     }
 
     /// <summary>The project's namespace, and whether it is named after the project rather than chosen by the user.</summary>
@@ -143,10 +164,16 @@ sealed class ComposeOptions(SharedOptions shared)
     public ProjectObjects Connect(ParseResult parsed, Project project)
     {
         if (project.Name is { } name)
-            return new(shared.Connect(parsed), name, NamespaceOf(parsed, project).Name)
+        {
+            ProjectObjects own = new(shared.Connect(parsed), name, NamespaceOf(parsed, project).Name)
             {
                 CreatesNamespace = NamespaceOf(parsed, project).IsOwn,
             };
+            return Preview is not null && parsed.GetValue(Preview) is { } branch
+                ? DeployPreview.ObjectsOf(own, branch)
+                : own;
+        }
+
         Report(project);
         throw new CliException("the project's name is not known; give it with -p");
     }

@@ -1,9 +1,11 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Orchestrator.Cli.Commands.Applications.Deploy;
 using Orchestrator.Cli.Commands.Containers;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Compose;
 using Orchestrator.Compose.Conversion;
+using Orchestrator.Compose.Deploy;
 using Orchestrator.Compose.Loading;
 
 namespace Orchestrator.Cli.Commands.Applications.Compose;
@@ -38,25 +40,31 @@ sealed class ComposeRun(ComposeOptions options)
 
     public Command Create()
     {
-        var command = _process.NewCommand(
-            "run",
-            "Run a one-off container of a service, and exit with its code.",
-            [
-                _remove,
-                _noDeps,
-                _build,
-                _ports,
-                _aliases,
-                _orphans,
-                _quiet,
-                _name,
-                _entrypoint,
-                _pull,
-                _silent,
-                options.QuietBuild("--quiet-build"),
-                .. _lists.Values,
-            ]
-        );
+        var command = options.IsForApplication
+            ? _process.NewCommand(
+                "run",
+                "Run a one-off container with a service's released image and variables, and exit with its code.",
+                _entrypoint
+            )
+            : _process.NewCommand(
+                "run",
+                "Run a one-off container of a service, and exit with its code.",
+                [
+                    _remove,
+                    _noDeps,
+                    _build,
+                    _ports,
+                    _aliases,
+                    _orphans,
+                    _quiet,
+                    _name,
+                    _entrypoint,
+                    _pull,
+                    _silent,
+                    options.QuietBuild("--quiet-build"),
+                    .. _lists.Values,
+                ]
+            );
         command.SetAction(RunAsync);
         return command;
     }
@@ -65,49 +73,30 @@ sealed class ComposeRun(ComposeOptions options)
     {
         var (service, output) = (parsed.GetRequiredValue(_process.Service), Console.Out);
         var whole = options.Load(parsed, [service]);
-        if (!options.Report(whole))
-            return 1;
         using var objects = options.Connect(parsed, whole);
+        var release = await ServingAsync(objects, whole, token);
+        if (release is null && !options.Report(whole))
+            return 1;
         Console.SetOut(parsed.GetValue(_silent) ? TextWriter.Null : Console.Error); // standard output is the container's
-        UpSettings settings = new()
-        {
-            Build = parsed.GetValue(_build) ? BuildChoice.Always : BuildChoice.IfMissing,
-            Pull = parsed.GetValue(_pull),
-            RemoveOrphans = parsed.GetValue(_orphans),
-            IsQuiet = true,
-        };
-        if (!parsed.GetValue(_noDeps) && whole.Selected.Except([service]).ToArray() is [_, ..] needed)
-        {
-            var awaiting = settings with
-            {
-                Healthy = [.. whole.DependenciesOf(service).Where(each => each.MustBeReady).Select(each => each.Name)],
-            };
-            if (await new ProjectUp(options, objects, options.Load(parsed, needed), awaiting).RunAsync(token) is null)
-                return 1;
-        }
-
         var name = ComposeNames.ObjectName($"{service}-run-{Guid.NewGuid().ToString("N")[..6]}");
         OneOff run = new(service, name, Settings(parsed), parsed.GetValue(_ports), parsed.GetValue(_aliases));
-        var project = options.Load(parsed, [name], withoutDependencies: true, each => each with { OneOff = run });
+        if (
+            (
+                release is null
+                    ? await OfFolderAsync(parsed, objects, whole, run, token)
+                    : OfRelease(parsed, objects, release, run)
+            )
+            is not var (project, up)
+        )
+            return 1;
         var keeps = false;
         try
         {
-            if (
-                await new ProjectUp(
-                    options,
-                    objects,
-                    project,
-                    settings with
-                    {
-                        IsQuiet = parsed.GetValue(_lists["volumes"]) is null or [],
-                    }
-                ).RunAsync(token)
-                is null
-            )
+            if (await up.RunAsync(token) is null)
                 return 1;
             var pod = (await objects.PodsAsync(token)).Find(each => ProjectObjects.IsOf(each, [name]))
                 ?? throw new CliException($"job/{name} was deleted");
-            keeps = !parsed.GetValue(_remove) || parsed.GetValue(_process.Detach);
+            keeps = !Removes(parsed) || parsed.GetValue(_process.Detach);
             if (parsed.GetValue(_process.Detach))
             {
                 if (parsed.GetValue(_remove))
@@ -150,6 +139,71 @@ sealed class ComposeRun(ComposeOptions options)
         }
     }
 
+    bool Removes(ParseResult parsed) => parsed.GetValue(_remove) || options.IsForApplication;
+
+    /// <returns>Null unless the project runs by <c>orch deploy</c>, whose data no other code may touch.</returns>
+    async Task<Release?> ServingAsync(ProjectObjects objects, Project project, CancellationToken token)
+    {
+        var store = await ReleaseStore.OpenAsync(objects, token);
+        return
+            options.IsForApplication
+            || (store.State is not null && ProjectChanges.IsDeployed(project, await objects.AllAsync(token)))
+            ? await store.ServingAsync(token)
+            : null;
+    }
+
+    (Project, ProjectUp)? OfRelease(ParseResult parsed, ProjectObjects objects, Release release, OneOff run)
+    {
+        Option[] local = [_build, _pull, _orphans, _lists["volumes"], _lists["env_file"]];
+        if (Array.Find(local, each => parsed.GetResult(each) is { Implicit: false }) is { } given)
+            throw new CliException(
+                $"{objects.Project} runs by `orch deploy`, so this runs its release and takes no {given.Name}"
+            );
+        if (!release.Images.ContainsKey(run.Service))
+            throw new CliException(
+                $"there is no service {run.Service}; the release has {string.Join(", ", release.Images.Keys)}"
+            );
+        var request = ReleaseRequest.Of(objects, release, oneOff: run);
+        return (request.Project, request.Up(options, objects, hasHome: false));
+    }
+
+    /// <summary>Starts what the service depends on.</summary>
+    /// <returns>Null after errors, which have been printed.</returns>
+    async Task<(Project, ProjectUp)?> OfFolderAsync(
+        ParseResult parsed,
+        ProjectObjects objects,
+        Project whole,
+        OneOff run,
+        CancellationToken token
+    )
+    {
+        UpSettings settings = new()
+        {
+            Build = parsed.GetValue(_build) ? BuildChoice.Always : BuildChoice.IfMissing,
+            Pull = parsed.GetValue(_pull),
+            RemoveOrphans = parsed.GetValue(_orphans),
+            IsQuiet = true,
+        };
+        if (!parsed.GetValue(_noDeps) && whole.Selected.Except([run.Service]).ToArray() is [_, ..] needed)
+        {
+            var awaiting = settings with
+            {
+                Healthy =
+                [
+                    .. whole.DependenciesOf(run.Service).Where(each => each.MustBeReady).Select(each => each.Name),
+                ],
+            };
+            if (await new ProjectUp(options, objects, options.Load(parsed, needed), awaiting).RunAsync(token) is null)
+                return null;
+        }
+
+        var project = options.Load(parsed, [run.Name], withoutDependencies: true, each => each with { OneOff = run });
+        return (
+            project,
+            new(options, objects, project, settings with { IsQuiet = parsed.GetValue(_lists["volumes"]) is null or [] })
+        );
+    }
+
     string Settings(ParseResult parsed)
     {
         JsonObject service = new()
@@ -181,7 +235,7 @@ sealed class ComposeRun(ComposeOptions options)
                 service[key] = RunCommand.ToJson(values);
         }
 
-        if (parsed.GetValue(_remove) && !parsed.GetValue(_process.Detach))
+        if (Removes(parsed) && !parsed.GetValue(_process.Detach))
             service["logging"] = new JsonObject { ["driver"] = "none" }; // the attached client gets all of the output
         if (parsed.GetValue(_process.Words) is var words && (words is [_, ..] || service.ContainsKey("entrypoint")))
             service["command"] = RunCommand.ToJson(words ?? []);

@@ -71,6 +71,8 @@ static class DownCommand
                     token
                 );
                 await RemoveAsync(control, changes, token);
+                if (changes.After.Any(each => each.Name == ComposeNames.DeployStateOf(objects.Project)))
+                    await new Deploy.ReleaseSecrets(objects).DeleteAllAsync(token);
                 await ImageRemoval.RunAsync(objects, images, token);
                 var kept = live.Except(changes.Before).Except(changes.After).ToList();
                 if (named.Length == 0)

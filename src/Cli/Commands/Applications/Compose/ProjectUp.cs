@@ -1,6 +1,7 @@
 using Orchestrator.Cli.Connection;
 using Orchestrator.Compose;
 using Orchestrator.Compose.Conversion;
+using Orchestrator.Compose.Deploy;
 using Orchestrator.Compose.Loading;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
@@ -9,13 +10,28 @@ using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Cli.Commands.Applications.Compose;
 
+/// <summary>Finds the image that a release has for a service; null if it has none.</summary>
+delegate Task<ReleaseImage?> StoredImages(ConvertedService service, CancellationToken token);
+
 /// <summary>One deployment of a project: checks, builds, pulls, copies files, applies and waits.</summary>
 sealed class ProjectUp(ComposeOptions options, ProjectObjects objects, Project project, UpSettings settings)
 {
+    /// <summary>The services whose image's settings are not known.</summary>
+    readonly HashSet<string> _unread = [];
+
     /// <summary>In place of Compose's own conversion.</summary>
     public Func<Project, ConversionTarget, ConvertedProject>? Converter { get; init; }
 
-    /// <summary>Everything before the apply: checks, builds, pulls and copies files.</summary>
+    /// <summary>Set if the project comes from a stored release, so that nothing can be built.</summary>
+    public (StoredImages Images, ProjectHome? Home)? Stored { get; init; }
+
+    /// <inheritdoc cref="ServiceImages.PrivateFiles"/>
+    public IReadOnlyCollection<string>? PrivateFiles { get; init; }
+
+    /// <summary>What each service runs, once the project is prepared.</summary>
+    public Dictionary<string, ReleaseImage> Images { get; } = [];
+
+    /// <summary>Everything before the apply: checks, builds, pulls and, but for a release, copies files.</summary>
     /// <returns>Null after errors, which have been printed.</returns>
     public async Task<(ConvertedProject Converted, ProjectApply Apply, ClusterFacts Facts)?> PrepareAsync(
         CancellationToken token
@@ -23,9 +39,9 @@ sealed class ProjectUp(ComposeOptions options, ProjectObjects objects, Project p
     {
         var live = await objects.AllAsync(token);
         // Its route is not in the file, so it would be deleted.
-        if (Converter is null && project.OneOff is null && ProjectChanges.IsDeployed(project, live))
+        if (Converter is null && ProjectChanges.IsDeployed(project, live))
             throw new CliException(
-                $"{objects.Project} runs by `orch deploy`, so update it with that. `compose run` works with --no-deps; to return to `up`, delete configmap/{ComposeNames.DeployStateOf(objects.Project)}"
+                $"{objects.Project} runs by `orch deploy`, so update it with that. To return to `up`, delete configmap/{ComposeNames.DeployStateOf(objects.Project)}"
             );
         var convert = Converter ?? ProjectConverter.Convert;
         var state = ProjectState.Of(objects, live);
@@ -43,14 +59,32 @@ sealed class ProjectUp(ComposeOptions options, ProjectObjects objects, Project p
 
         if (!options.Report(project))
             return null;
-        target = await WithImagesAsync(target, facts, converted, state, token);
+        var unresolved = await WithoutStoredAsync(converted, token);
+        await ResolveImagesAsync(facts, unresolved, state, token);
+        target = target with
+        {
+            Images = Images.ToDictionary(each => each.Key, each => each.Value.Reference),
+            ImageSettings = Images
+                .Where(each => !_unread.Contains(each.Key))
+                .ToDictionary(each => each.Key, each => each.Value.Settings),
+        };
         converted = Convert();
+        if (Stored is not null)
+            ReleaseConverter.CheckRights(
+                converted.Objects,
+                facts.Live,
+                project.Diagnostics,
+                facts.Nodes.Select(node => node.Status.InternalIp()).OfType<string>()
+            );
         if (!options.Report(project))
             return null;
+        if (project.OneOff is not null && Stored is not null)
+            return (converted, apply, facts);
         if (settings.CopyFiles || converted.Services.Any(each => each.HasDataAtHome))
             state.Home = facts.Home is null ? null : facts.Home with { IsHere = false };
         await state.SaveAsync(objects, token);
-        await new MountSync(objects, project.Directory, settings).RunAsync(converted, token);
+        if (Converter is null)
+            await new MountSync(objects, project.Directory, settings).RunAsync(converted, token);
         return (converted, apply, facts);
 
         ConvertedProject Convert() =>
@@ -124,6 +158,19 @@ sealed class ProjectUp(ComposeOptions options, ProjectObjects objects, Project p
             RenewsAnonymousVolumes = settings.RenewAnonymousVolumes,
             Recreates = settings.Recreate,
         };
+        if (Stored is { Home: var stored })
+            return facts with
+            {
+                Home = stored,
+                CertificateSources = await ProjectRoutes.CertificateSourcesAsync(
+                    objects,
+                    ProjectConverter.Preview(
+                        project,
+                        new(objects.Namespace) { Cluster = facts with { Home = stored } }
+                    ),
+                    token
+                ),
+            };
         // As if the directory were on a node, to see whether that matters.
         ConversionTarget target = new(objects.Namespace)
         {
@@ -162,9 +209,29 @@ sealed class ProjectUp(ComposeOptions options, ProjectObjects objects, Project p
             };
     }
 
+    /// <returns>The project with only the services whose images are yet to be found.</returns>
+    async Task<ConvertedProject> WithoutStoredAsync(ConvertedProject converted, CancellationToken token)
+    {
+        if (Stored is not { Images: var find })
+            return converted;
+        foreach (var service in converted.Services)
+        {
+            if (await find(service, token) is { } image)
+                Images[service.Name] = image;
+            else if (service.Build is not null || service.Files is not null)
+                throw new CliException(
+                    $"service {service.Name} needs a build; run `orch deploy` in the application's folder"
+                );
+        }
+
+        return converted with
+        {
+            Services = [.. converted.Services.Where(each => !Images.ContainsKey(each.Name))],
+        };
+    }
+
     /// <summary>Names each image by its digest where a tag may have moved, so that a new one rolls out.</summary>
-    async Task<ConversionTarget> WithImagesAsync(
-        ConversionTarget target,
+    async Task ResolveImagesAsync(
         ClusterFacts facts,
         ConvertedProject converted,
         ProjectState state,
@@ -193,6 +260,7 @@ sealed class ProjectUp(ComposeOptions options, ProjectObjects objects, Project p
                     Namespace = objects.Namespace,
                     Pull = settings.Pull == "always",
                     IsQuiet = options.IsBuildQuiet,
+                    PrivateFiles = PrivateFiles,
                 }.BuildAsync(
                     project,
                     [.. services.Select(each => present.Contains(each.Name) ? each with { Build = null } : each)],
@@ -248,10 +316,17 @@ sealed class ProjectUp(ComposeOptions options, ProjectObjects objects, Project p
                 images[service.Name] = $"{service.Image}@{image.Digest}";
         }
 
-        return target with
+        foreach (var service in services)
         {
-            Images = images,
-            ImageSettings = found.ToDictionary(each => each.Key, each => each.Value.Settings),
-        };
+            var image = found.GetValueOrDefault(service.Name);
+            if (image is null)
+                _unread.Add(service.Name);
+            Images[service.Name] = new(
+                service.Image,
+                images.GetValueOrDefault(service.Name) ?? service.Files?.Tag ?? service.Image,
+                image?.Digest ?? "",
+                image?.Settings ?? new([], [])
+            );
+        }
     }
 }

@@ -3,40 +3,33 @@ using System.Text.Json.Nodes;
 using Grpc.Core;
 using Orchestrator.Cli.Commands.Applications.Compose;
 using Orchestrator.Cli.Connection;
-using Orchestrator.Compose.Conversion;
 using Orchestrator.Compose.Deploy;
-using Orchestrator.Compose.Loading;
-using Orchestrator.Contracts;
 using Orchestrator.Manifests.Text;
-using Orchestrator.Model.Configuration;
-using Orchestrator.Model.Meta;
 
 namespace Orchestrator.Cli.Commands.Applications.Deploy;
 
 /// <summary><c>orch deploy</c>: finds the application and its settings, and starts what the flags ask for.</summary>
 sealed class DeployCommand(ComposeOptions options)
 {
-    static readonly TimeSpan DefaultTtl = TimeSpan.FromDays(3);
-
     readonly DeployFlags _flags = new();
-    readonly Option<bool> _rollback = new("--rollback")
+    readonly Option<int?> _rollback = new("--rollback")
     {
-        Description = "go back to the release before; nothing is built, and volumes keep their data",
+        Description = "go back to the release before, or to this one; nothing is built, and volumes keep their data",
+        Arity = ArgumentArity.ZeroOrOne,
+        HelpName = "release",
     };
-    readonly Option<string> _preview = new("--preview")
+    readonly Option<bool> _import = new("--import-env")
     {
-        Description = "deploy a copy of this name, with its own host and empty volumes",
+        Description = "let the local env files and secret files replace the cluster's values",
     };
-    readonly Option<string> _ttl = new("--ttl")
-    {
-        Description = "with --preview: remove it so long after each deploy; 3d by default",
-    };
-    readonly Option<bool> _remove = new("--remove") { Description = "with --preview: remove it now" };
+    readonly Option<string[]> _allow = Consent.Option();
     readonly Option<bool> _dryRun = DryRun.Option("build and change nothing, and list the objects");
     readonly Option<string> _output = new Option<string>("--output", "-o")
     {
         Description = "with --dry-run: yaml prints the manifests",
     }.AcceptOnlyFromAmong("yaml");
+
+    DeployPreview Preview => field ??= new(_flags);
 
     public static Command Create(SharedOptions shared)
     {
@@ -49,9 +42,9 @@ sealed class DeployCommand(ComposeOptions options)
         foreach (
             var option in deploy._flags.All.Concat([
                 deploy._rollback,
-                deploy._preview,
-                deploy._ttl,
-                deploy._remove,
+                deploy._import,
+                deploy._allow,
+                .. deploy.Preview.All,
                 deploy._dryRun,
                 deploy._output,
             ])
@@ -65,39 +58,51 @@ sealed class DeployCommand(ComposeOptions options)
     async Task<int> RunAsync(ParseResult parsed, CancellationToken token)
     {
         CheckCombination(parsed);
-        var (output, preview) = (Console.Out, parsed.GetValue(_preview));
+        var (output, branch, isDryRun) = (Console.Out, parsed.GetValue(Preview.Name), parsed.GetValue(_dryRun));
+        var consent = Consent.Of(parsed.GetValue(_allow));
         Console.SetOut(Console.Error); // standard output has only the address, or the manifests
         var named = DeploySource.Load(options, parsed);
-        if (
-            named is { Name: null, Defined: null, Diagnostics.Errors: [{ Place.Line: 0 } only] }
-            && only.Message.StartsWith("no compose.yaml", StringComparison.Ordinal)
-        )
-            throw new CliException(
-                "this folder has neither a Dockerfile nor a Compose file; run this in the application's folder, or name it with -p"
-            );
         using var application = options.Connect(parsed, named);
-        // The application's connection is disposed of above.
-        var objects = preview is null
-            ? application
-            : new ProjectObjects(
-                application.Cluster,
-                application.Project,
-                PreviewNames.NamespaceOf(application.Namespace, preview)
+        if (parsed.GetValue(Preview.Remove))
+            return await Preview.RemoveAsync(parsed, application, token);
+        var preview = branch is null ? null : DeployPreview.NameOf(application, branch);
+        var objects = branch is null ? application : DeployPreview.ObjectsOf(application, branch);
+        var (isOnline, store, production) = await OpenAsync(application, objects, isDryRun, token);
+        if (Has(parsed, _rollback))
+            return await new ReleaseUndo(options, store).RollBackAsync(
+                parsed.GetValue(_rollback),
+                consent,
+                output,
+                token
             );
-        if (parsed.GetValue(_remove))
-            return await RemoveAsync(application, preview ?? "", token);
-        var (isOnline, state, production) = await StatesAsync(application, objects, parsed.GetValue(_dryRun), token);
-        if (parsed.GetValue(_rollback))
-            return await new DeployRun(options, objects, named, state, output).RollBackAsync(token);
-        var (project, stored) = DeploySource.Load(options, parsed, (state ?? production)?.Settings ?? new());
-        var settings = _flags.Over(stored, parsed, preview is not null);
-        if (settings is { Hosts.Count: 0, PreviewHost: { } own } && state is null && production is null)
+        if (!isDryRun)
+            await new ReleaseUndo(options, store).SettleAsync(token);
+        // A preview's namespace, and the right to read it, may be yet to come.
+        var last = isOnline && (preview is null || store.State is not null) ? await store.LoadLastAsync(token) : null;
+        var settings = _flags.Over(
+            store.State?.Settings ?? last?.Settings ?? production?.Settings ?? new(),
+            parsed,
+            preview is not null
+        );
+        if (settings is { Hosts.Count: 0, PreviewHost: { } own } && store.State is null && production is null)
             settings = settings with { Hosts = [own] };
-        if (project.Name != named.Name)
+        var request = new DeploySource(options, parsed, last)
+        {
+            ImportsVariables = parsed.GetValue(_import) || store.HasNeverWorked,
+        }.Load(new(settings, application.Namespace, preview)) with
+        {
+            ChoosesService = _flags.ChoosesService(parsed),
+            LastRouted = (last?.Summary ?? production?.CurrentSummary)?.RoutedService,
+        };
+        settings = request.Target.Settings;
+        if (request.Project.Name is { } name && name != named.Name)
             throw new CliException(
                 $"the files of the last deploy ({string.Join(", ", settings.Files)}) name another project; name the files with -f"
             );
-        if (isOnline && state is null && production is null && settings.Hosts.Count == 0)
+        var summary = DeploySource.WithOrigin(store.NewSummary("deploy"), settings);
+        if (preview is null && named.IsNamedByDirectory && !store.HasNeverWorked)
+            CheckIdentity(application, last?.Summary, summary with { Hosts = settings.Hosts });
+        if (isOnline && preview is null && store.State is null && settings.Hosts.Count == 0)
             await NoteOtherApplicationsAsync(application, token);
         settings = await DeployIssuer.ChooseAsync(
             isOnline ? application : null,
@@ -105,43 +110,58 @@ sealed class DeployCommand(ComposeOptions options)
             _flags.Issuer(parsed),
             token
         );
-        DeployTarget target = new(settings, application.Namespace, preview);
-        if (project.Diagnostics.HasErrors)
-            return options.Report(project) ? 0 : 1;
-        if (parsed.GetValue(_dryRun))
+        request = request with { Target = request.Target with { Settings = settings } };
+        if (request.Project.Diagnostics.HasErrors)
+            return options.Report(request.Project) ? 0 : 1;
+        if (isDryRun)
             return await PrintAsync(
                 objects,
-                project,
-                target,
+                request,
                 isOnline,
                 parsed.GetValue(_output) is null ? null : output,
                 token
             );
         if (preview is not null)
-            await ExtendPreviewAsync(application, objects, project, target, parsed, token);
-        return await new DeployRun(options, objects, project, state, output).DeployAsync(target, token);
+        {
+            // Only for its errors, which must leave no namespace behind.
+            request.Convert(request.Project, new(objects.Namespace) { Cluster = new([], [], false) });
+            if (request.Project.Diagnostics.HasErrors && !options.Report(request.Project))
+                throw new CliException("the preview was not deployed");
+            await Preview.ExtendAsync(parsed, application, settings, token);
+        }
+
+        return await new DeployRun(options, store, request, output).RunAsync(summary, consent, token);
     }
+
+    static bool Has(ParseResult parsed, Option option) => parsed.GetResult(option) is { Implicit: false };
 
     void CheckCombination(ParseResult parsed)
     {
-        bool Has(Option option) => parsed.GetResult(option) is { Implicit: false };
-        if (!Has(_preview) && Array.Find<Option>([_ttl, _remove, _flags.AllowInternet], Has) is { } stray)
-            throw new CliException($"{stray.Name} needs --preview NAME");
-        if (Has(_output) && !parsed.GetValue(_dryRun))
+        Preview.Check(parsed);
+        if (Has(parsed, _output) && !parsed.GetValue(_dryRun))
             throw new CliException("-o needs --dry-run");
-        foreach (var action in ((Option[])[_rollback, _remove]).Where(Has))
+        foreach (var action in ((Option[])[_rollback, Preview.Remove]).Where(each => Has(parsed, each)))
         {
             if (
                 _flags
-                    .All.Concat([_ttl, _dryRun, _rollback, _remove])
-                    .FirstOrDefault(other => other != action && Has(other)) is
+                    .All.Concat([Preview.Ttl, _dryRun, _import, _rollback, Preview.Remove])
+                    .FirstOrDefault(other => other != action && Has(parsed, other)) is
                 { } other
             )
                 throw new CliException($"{action.Name} can't be combined with {other.Name}");
         }
     }
 
-    static async Task<(bool IsOnline, DeployState? Own, DeployState? Production)> StatesAsync(
+    /// <summary>Two repositories often have folders of the same name, such as backend.</summary>
+    static void CheckIdentity(ProjectObjects application, ReleaseSummary? last, ReleaseSummary next)
+    {
+        if (last is not null && ReleasePlan.OtherApplication(last, next) is { } reason)
+            throw new CliException(
+                $"this would replace the application {application.Project}, which {Orchestrator.Diagnosis.Text.TerminalText.Line(reason)}. For a new application, choose a name with -p NAME, or with name: in the Compose file; to replace that one, add -p {application.Project}"
+            );
+    }
+
+    static async Task<(bool IsOnline, ReleaseStore Own, DeployState? Production)> OpenAsync(
         ProjectObjects application,
         ProjectObjects objects,
         bool isDryRun,
@@ -151,14 +171,16 @@ sealed class DeployCommand(ComposeOptions options)
         try
         {
             var production = await DeployState.ReadAsync(application, token);
-            return objects == application ? (true, production, null) : (true, await PreviewStateAsync(), production);
+            return objects == application
+                ? (true, new(objects, production), null)
+                : (true, new(objects, await PreviewStateAsync()), production);
         }
         catch (NoServerException) when (isDryRun)
         {
             await Console.Error.WriteLineAsync(
-                "note: no cluster responds, so the settings of earlier deploys do not apply"
+                "note: no cluster responds, so the settings and variables of earlier deploys do not apply"
             );
-            return (false, null, null);
+            return (false, new(objects, null), null);
         }
 
         async Task<DeployState?> PreviewStateAsync()
@@ -177,16 +199,7 @@ sealed class DeployCommand(ComposeOptions options)
     /// <summary>A CI job's checkout often has another name than the folder of the first deploy.</summary>
     static async Task NoteOtherApplicationsAsync(ProjectObjects application, CancellationToken token)
     {
-        var maps = await new Query(application.Namespace, ComposeNames.ProjectLabel).FindAsync(
-            application.Cluster,
-            new(KnownKinds.Of(ConfigMap.KindName), null),
-            token
-        );
-        foreach (
-            var name in maps.Select(each => each.Metadata.Labels[ComposeNames.ProjectLabel])
-                .Where(name => maps.Any(each => each.Name == ComposeNames.DeployStateOf(name)))
-                .Distinct()
-        )
+        foreach (var name in await DeployState.ProjectsAsync(application.Cluster, application.Namespace, token))
             await Console.Error.WriteLineAsync(
                 $"note: this folder is the project {application.Project}; for the application {name} of namespace {application.Namespace}, add -p {name}"
             );
@@ -194,22 +207,26 @@ sealed class DeployCommand(ComposeOptions options)
 
     async Task<int> PrintAsync(
         ProjectObjects objects,
-        Project project,
-        DeployTarget target,
+        ReleaseRequest request,
         bool isOnline,
         TextWriter? yaml,
         CancellationToken token
     )
     {
-        var converted = ReleaseConverter.Convert(project, new(objects.Namespace), target);
-        if (!options.Report(project))
+        var converted = request.Convert(request.Project, new(objects.Namespace));
+        if (!options.Report(request.Project))
             return 1;
         JsonObject?[] first =
         [
-            objects.CreatesNamespace || target.Preview is not null
+            objects.CreatesNamespace || request.Target.Preview is not null
                 ? ProjectObjects.NamespaceManifest(objects.Project, objects.Namespace).Written
                 : null,
-            await DeployIssuer.MissingAsync(isOnline ? objects : null, objects.Namespace, target.Settings, token),
+            await DeployIssuer.MissingAsync(
+                isOnline ? objects : null,
+                objects.Namespace,
+                request.Target.Settings,
+                token
+            ),
         ];
         var documents = first.OfType<JsonObject>().Concat(converted.Objects.Select(each => each.Written)).ToList();
         if (yaml is null)
@@ -219,70 +236,5 @@ sealed class DeployCommand(ComposeOptions options)
         else
             await yaml.WriteAsync(string.Join("---\n", documents.Select(YamlWriter.Write)));
         return 0;
-    }
-
-    async Task ExtendPreviewAsync(
-        ProjectObjects application,
-        ProjectObjects objects,
-        Project project,
-        DeployTarget target,
-        ParseResult parsed,
-        CancellationToken token
-    )
-    {
-        var ttl = parsed.GetValue(_ttl);
-        SetPreviewRequest request = new()
-        {
-            Name = target.Preview,
-            TtlSeconds = (long)(ttl is null ? DefaultTtl : Spans.Read(ttl)).TotalSeconds,
-            KeepTtl = ttl is null,
-        };
-        if (parsed.GetValue(_flags.AllowInternet) is { } allows)
-            request.AllowInternet = allows;
-        // Only for its errors, which must leave no namespace behind.
-        ReleaseConverter.Convert(project, new(objects.Namespace) { Cluster = new([], [], false) }, target);
-        if (project.Diagnostics.HasErrors && !options.Report(project))
-            throw new CliException("the preview was not deployed");
-        if (
-            application.CreatesNamespace
-            && await application.FindAsync(new(Namespace.KindName, "", application.Namespace), token) is null
-        )
-            await application.ApplyAsync([], token);
-        var reply = await SetPreviewAsync(application, request, token);
-        if (!reply.EnforcesIsolation)
-            throw new CliException("a preview is isolated only once all servers are upgraded, so it was not deployed");
-        await Console.Error.WriteLineAsync(
-            $"preview {target.Preview} is in namespace {objects.Namespace}, and is removed in {Model.Tables.Durations.Text(TimeSpan.FromSeconds(reply.TtlSeconds))}"
-        );
-    }
-
-    static async Task<int> RemoveAsync(ProjectObjects application, string preview, CancellationToken token)
-    {
-        var reply = await SetPreviewAsync(application, new() { Name = preview, Delete = true }, token);
-        await Console.Error.WriteLineAsync(
-            reply.Existed
-                ? $"preview {preview} is being removed, with its volumes"
-                : $"{application.Namespace} has no preview {preview}"
-        );
-        return 0;
-    }
-
-    static async Task<SetPreviewReply> SetPreviewAsync(
-        ProjectObjects application,
-        SetPreviewRequest request,
-        CancellationToken token
-    )
-    {
-        request.Namespace = application.Namespace;
-        try
-        {
-            return await application.Cluster.AskAccessAsync(client =>
-                client.SetPreviewAsync(request, cancellationToken: token).ResponseAsync
-            );
-        }
-        catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
-        {
-            throw new CliException("this server's version has no previews; upgrade it");
-        }
     }
 }

@@ -75,6 +75,8 @@ sealed partial class DeployFlags
                     .Distinct(),
             ];
 
+    public bool ChoosesService(ParseResult parsed) => parsed.GetValue(_service) is not null;
+
     public string? Issuer(ParseResult parsed) => parsed.GetValue(_issuer);
 
     /// <exception cref="CliException">A value is invalid.</exception>

@@ -3,112 +3,170 @@ using Orchestrator.Cli.Connection;
 using Orchestrator.Compose;
 using Orchestrator.Compose.Conversion;
 using Orchestrator.Compose.Deploy;
-using Orchestrator.Compose.Loading;
 using Orchestrator.Manifests;
-using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Pods;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Cli.Commands.Applications.Deploy;
 
 /// <summary>
-/// Applies one release, or goes back. The cluster protects each service by itself, so stopping here at any point is safe;
+/// Plans and applies one release. The cluster protects each service by itself, so stopping here at any point is safe;
 /// this adds the order, the check of the site, and taking back all services together.
 /// </summary>
-/// <param name="found">Null before the first deploy.</param>
+/// <param name="store">Settled, and with its last release loaded.</param>
 /// <param name="output">Gets the site's addresses.</param>
-sealed class DeployRun(
-    ComposeOptions options,
-    ProjectObjects objects,
-    Project project,
-    DeployState? found,
-    TextWriter output
-)
+sealed class DeployRun(ComposeOptions options, ReleaseStore store, ReleaseRequest request, TextWriter output)
 {
-    readonly string _run = Guid.NewGuid().ToString("N");
-    DeployState? _state = found;
+    readonly ReleaseUndo _undo = new(options, store);
 
-    public async Task<int> DeployAsync(DeployTarget target, CancellationToken token)
+    ProjectObjects Objects => store.Objects;
+
+    DeploySettings Settings => request.Target.Settings;
+
+    public async Task<int> RunAsync(ReleaseSummary summary, Consent consent, CancellationToken token)
     {
-        await SettleAsync(token);
-        var issuer = await DeployIssuer.MissingAsync(objects, objects.Namespace, target.Settings, token);
-        // Editing the folder must not change production. But data that `compose up` left in it stays there.
-        var isAtHome = ProjectState.Of(objects, await objects.AllAsync(token)).Home is not null;
-        ProjectUp up = new(options, objects, project, new() { CopyFiles = !isAtHome })
-        {
-            Converter = (project, conversion) => ReleaseConverter.Convert(project, conversion, target),
-        };
-        if (await up.PrepareAsync(token) is not var (converted, apply, _))
+        var issuer = await DeployIssuer.MissingAsync(Objects, Objects.Namespace, Settings, token);
+        var up = request.Up(options, Objects, ProjectState.Of(Objects, await Objects.AllAsync(token)).Home is not null);
+        if (await up.PrepareAsync(token) is not var (converted, apply, facts))
             return 1;
-        if ((await DeployState.ReadAsync(objects, token))?.Run != _state?.Run)
+        var next = Release.Of(Settings, converted.Objects) with
+        {
+            Application = request.Target.Application,
+            Preview = request.Target.Preview,
+            Source = request.Source with { Home = facts.Home },
+            Variables = request.Import.Result,
+            Images = up.Images,
+            Uses = ServiceVariables.Of(request.Project),
+        };
+        foreach (var note in converted.Notes.Except(store.Last?.Notes ?? []))
+            await Console.Error.WriteLineAsync($"note: {note}");
+        if (!consent.Covers(RisksOf(next)))
+            return 1;
+        NoteVariables(next);
+        var (live, pods) = (await Objects.AllAsync(token), await Objects.PodsAsync(token));
+        await ReleasePull.RunAsync(Objects, converted.Objects, live, pods, token);
+        if (await store.IsOvertakenAsync(token))
             throw new CliException("another deploy began during the build, so this one changes nothing; run it again");
         if (issuer is not null)
         {
-            await objects.ApplyAsync([issuer], token);
+            await Objects.ApplyAsync([issuer], token);
             await Console.Error.WriteLineAsync("issuer/letsencrypt created, which accepts the terms of Let's Encrypt");
         }
 
-        if (_state is null)
-            NoteFirstDeploy(converted, target.Settings);
-        return await ReleaseAsync(converted, apply, target.Settings, token);
+        var isRepeated =
+            store is { Last: { } last, State: { CurrentSummary.Status: ReleaseStatus.Succeeded } }
+            && next.HasInputsOf(last)
+            && !Release.IsChangedBy(converted.Objects, live)
+            && !CopiesFiles(converted);
+        var state =
+            isRepeated && store.State is { } same
+                ? same with
+                {
+                    Settings = Settings,
+                    IsFinished = false,
+                    Replaced = same.Current,
+                }
+                : await store.BeginAsync(
+                    next with
+                    {
+                        Notes = converted.Notes,
+                    },
+                    summary with
+                    {
+                        RoutedService = converted.RoutedService,
+                    },
+                    token
+                );
+        var number = isRepeated ? state.Current ?? 0 : summary.Number;
+        return await ReleaseAsync(converted, apply, (state, number), (live, pods), token);
     }
 
-    public async Task<int> RollBackAsync(CancellationToken token)
+    IEnumerable<Risk> RisksOf(Release next)
     {
-        if (_state?.Previous is not { } previous)
-            throw new CliException(
-                $"{objects.Project} in namespace {objects.Namespace} has no earlier release to go back to"
+        var isAdopted = store.Last is { Source: null };
+        var risks = new ReleasePlan(store.Last, next)
+        {
+            IsUnasked = name =>
+                !request.Import.Replaces
+                && !request.Import.ReplacesMain
+                && (isAdopted || request.Import.Unasked.Contains(name)),
+            ReplacesFiles = request.Import.Replaces,
+            ChoosesService = request.ChoosesService,
+        }.Risks();
+        // A preview of release 0.4 has production's variables, and is meant to lose them.
+        risks.RemoveAll(each => each.Kind == Risk.Variable && isAdopted && next.Preview is not null);
+        if (isAdopted && risks.Exists(each => each.Kind == Risk.Variable))
+            Console.Error.WriteLine(
+                "note: the cluster has yet to import the variables, so deploy once from the folder that has them"
             );
-        var live = await objects.AllAsync(token);
-        // A release that has failed is nothing to return to.
-        var left =
-            live.Exists(ReleaseProgress.IsRolledBack) || !_state.IsFinished && live.OfType<Deployment>().Any(IsUnderWay)
-                ? null
-                : Release.Of(_state.Settings, live);
-        var routes = await GoBackAsync(previous, left, token);
-        await new SiteCheck(objects, previous.Settings).RunAsync(routes, output, token);
-        return 0;
+        // What never worked may hold data, and nothing else is worth keeping.
+        return store.HasNeverWorked
+            ? new ReleasePlan(null, next).Risks().Concat(risks.Where(each => each.Kind == Risk.Data))
+            : risks;
     }
 
-    static bool IsUnderWay(Deployment deployment) =>
-        deployment.Status.Conditions.Find(DeploymentConditions.Progressing)
-            is { Status: ConditionStatus.True, Reason: not DeploymentConditions.Complete };
+    void NoteVariables(Release next)
+    {
+        if (
+            request.Omitted is not null
+            && (store.Last?.Variables ?? new()).ChangesTo(next.Variables).ToList() is [_, ..] changes
+        )
+            Console.Error.WriteLine(
+                $"note: the cluster stores {string.Join(", ", changes.Select(each => each.Name))} from this machine; `orch env` changes them"
+            );
+    }
 
+    /// <param name="release">The state that goes with it, and its number.</param>
     async Task<int> ReleaseAsync(
         ConvertedProject converted,
         ProjectApply apply,
-        DeploySettings settings,
+        (DeployState State, int Number) release,
+        (List<Resource> Objects, List<Pod> Pods) before,
         CancellationToken token
     )
     {
-        var (live, pods, before) = (await objects.AllAsync(token), await objects.PodsAsync(token), _state);
+        var ((state, number), (live, pods)) = (release, before);
         var serving = Release.Serves(converted.Objects, live, pods)
-            ? Release.Of(before?.Settings ?? new(), live)
+            ? Release.Of(store.Last?.Settings ?? new(), live)
             : null;
         var changes = ProjectChanges.OfUp(
-            project,
+            request.Project,
             converted,
             live,
             new HashSet<ResourceKey>(),
             removeOrphans: true,
             job => job.IsFailed()
         );
-        var routed = converted.Objects.Select(each => each.Resource).OfType<Ingress>().ToList();
-        ReleaseWait wait = new(objects, converted.Services, pods, settings) { HasFallback = serving is not null };
+        var routed = Release.RoutesToCheck(converted.Objects);
+        ReleaseWait wait = new(Objects, converted.Services, pods, Settings) { HasFallback = serving is not null };
+        var copies = CopiesFiles(converted);
+        ReleaseFiles? files = null;
         CliException? unverified = null;
         try
         {
-            var (stages, previous) = (Release.Stages(project, converted), before?.Previous);
+            var stages = Release.Stages(request.Project, converted);
             foreach (var stage in stages)
             {
                 var keys = stage.Select(each => each.Resource.Key).ToHashSet();
-                await objects.DeleteAsync(changes.Before.Where(each => keys.Contains(each.Key)), token);
-                previous = Release.IsChangedBy(stage, live) ? serving ?? previous : previous;
+                var leaving = Release.Predecessors(stage, converted.Objects, live).ToList();
+                // The release is recorded first, so that whatever happens next can be taken back.
+                if (!store.HasWritten && (copies || leaving.Count > 0))
+                    await WriteAsync(apply, [], state, token);
+                if (copies && request.Omitted is { } omitted)
+                    await CopyAsync(
+                        files ??= new(Objects, request.Project.Directory, omitted, number),
+                        converted,
+                        stage,
+                        token
+                    );
+                await Objects.DeleteAsync(changes.Before.Where(each => keys.Contains(each.Key)).Concat(leaving), token);
+                changes = changes with { Before = [.. changes.Before.Except(leaving)] };
                 var changed = await WriteAsync(
                     apply,
                     stage,
-                    new(settings, _run, IsFinished: false) { Previous = previous },
+                    stage == stages[^1] ? state with { Current = number } : state,
                     token
                 );
                 wait.Add(
@@ -123,33 +181,66 @@ sealed class DeployRun(
                 await wait.UntilAsync(stage == stages[^1] ? ReleaseStep.Serving : ReleaseStep.Complete, token);
             }
 
-            unverified = await VerifyAsync(routed, settings, wait, token);
+            unverified = await VerifyAsync(routed, wait, token);
             await wait.UntilAsync(ReleaseStep.Complete, token);
         }
         catch (ReleaseFailedException failure)
         {
-            await FailAsync(failure, serving, before?.Previous, token);
+            await FailAsync(failure, serving, live, number, token);
             return 1;
         }
 
-        // Only now, since the old release may have needed them.
-        var kept = NeedsOf(_state?.Previous).Concat(converted.Objects.Select(each => each.Resource.Key)).ToHashSet();
-        await objects.DeleteAsync(changes.Before.Concat(changes.After).Where(each => !kept.Contains(each.Key)), token);
-        await FinishAsync(token);
+        // Only now, since the old release may have needed them. The cluster's own rollback still does.
+        var kept = live.Where(Release.Includes)
+            .SelectMany(ProjectChanges.Needs)
+            .Concat(converted.Objects.Select(each => each.Resource.Key))
+            .Concat(await _undo.InUseAsync(converted.Objects, live, token))
+            .ToHashSet();
+        await Objects.DeleteAsync(changes.Before.Concat(changes.After).Where(each => !kept.Contains(each.Key)), token);
+        if (store.State is { } written)
+            await store.SaveAsync(written.Finished(ReleaseStatus.Succeeded), token);
+        await Console.Error.WriteLineAsync($"release {number} is deployed");
         return unverified is null ? 0 : throw unverified;
     }
 
-    /// <returns>What is wrong around the release, such as DNS, and so is no reason to take it back.</returns>
-    async Task<CliException?> VerifyAsync(
-        List<Ingress> routes,
-        DeploySettings settings,
-        ReleaseWait wait,
+    bool CopiesFiles(ConvertedProject converted) =>
+        request.Omitted is not null && converted.Services.Any(each => each.Synced.Count > 0);
+
+    static async Task CopyAsync(
+        ReleaseFiles files,
+        ConvertedProject converted,
+        List<ManifestObject> stage,
         CancellationToken token
     )
     {
         try
         {
-            await new SiteCheck(objects, settings).RunAsync(routes, output, token);
+            await files.CopyAsync(converted, stage, token);
+        }
+        catch (CliException failure) when (failure is not NoServerException)
+        {
+            throw new ReleaseFailedException(failure.Message, null);
+        }
+    }
+
+    async Task<HashSet<ResourceKey>> WriteAsync(
+        ProjectApply apply,
+        List<ManifestObject> manifests,
+        DeployState state,
+        CancellationToken token
+    )
+    {
+        var changed = await store.WriteAsync(apply, manifests, state, token);
+        options.Report(apply.Project);
+        return changed ?? throw new ReleaseFailedException("the cluster rejected the release", null);
+    }
+
+    /// <returns>What is wrong around the release, such as DNS, and so is no reason to take it back.</returns>
+    async Task<CliException?> VerifyAsync(List<Ingress> routes, ReleaseWait wait, CancellationToken token)
+    {
+        try
+        {
+            await new SiteCheck(Objects, Settings).RunAsync(routes, output, token);
             return null;
         }
         catch (SiteFailsException failing)
@@ -163,185 +254,28 @@ sealed class DeployRun(
         }
     }
 
-    async Task FailAsync(ReleaseFailedException failure, Release? serving, Release? previous, CancellationToken token)
+    async Task FailAsync(
+        ReleaseFailedException failure,
+        Release? serving,
+        List<Resource> before,
+        int number,
+        CancellationToken token
+    )
     {
-        await failure.PrintAsync(objects, token);
-        if ((await DeployState.ReadAsync(objects, token))?.Run is var last && last != _run)
-            await Console.Error.WriteLineAsync(
-                last == _state?.Run
-                    ? "Nothing was changed."
-                    : "Another deploy has begun, so this one takes nothing back."
-            );
+        await failure.PrintAsync(Objects, token);
+        if (await store.IsOvertakenAsync(token))
+            await Console.Error.WriteLineAsync("Another deploy has begun, so this one takes nothing back.");
+        else if (store is not { HasWritten: true, State: { } state })
+            await Console.Error.WriteLineAsync("Nothing was changed.");
         else if (serving is null)
         {
-            await FinishAsync(token);
+            await store.SaveAsync(state.Finished(ReleaseStatus.Failed) with { Current = number }, token);
             await Console.Error.WriteLineAsync("No earlier release was serving, so this one stays for you to inspect.");
         }
         else
         {
-            await GoBackAsync(serving, previous, token);
+            await _undo.TakeBackAsync(serving, before, state, token);
             await Console.Error.WriteLineAsync("The earlier release is serving.");
         }
-    }
-
-    /// <summary>Lets a run end that was interrupted or is still going, and takes all of it back if the cluster has rejected a part.</summary>
-    async Task SettleAsync(CancellationToken token)
-    {
-        if (_state is not { IsFinished: false, Settings: var settings })
-            return;
-        var (start, limit) = (
-            TimeProvider.System.GetTimestamp(),
-            TimeSpan.FromSeconds(settings.TimeoutSeconds + settings.MonitorSeconds)
-        );
-        for (var isFirst = true; ; isFirst = false)
-        {
-            var live = await objects.AllAsync(token);
-            // Replacing a migration would kill it halfway.
-            var migration = live.OfType<Job>()
-                .FirstOrDefault(job => !job.IsFinished() && !ProjectChanges.IsOneOff(job) && job.Status.Active > 0);
-            migration =
-                migration is not null
-                && (await objects.PodsAsync(token)).Exists(pod =>
-                    pod.Metadata.Controller()?.Uid == migration.Metadata.Uid && ServiceControl.IsRunning(pod)
-                )
-                    ? migration
-                    : null;
-            var rollout = _state.Previous is null ? null : live.OfType<Deployment>().FirstOrDefault(IsUnderWay);
-            if (migration is null && (rollout is null || TimeProvider.System.GetElapsedTime(start) > limit))
-            {
-                _state = await DeployState.ReadAsync(objects, token);
-                if (
-                    _state is { IsFinished: false, Previous: { } previous }
-                    && (rollout is not null || live.Exists(ReleaseProgress.IsRolledBack))
-                )
-                {
-                    await Console.Error.WriteLineAsync(
-                        "The last deploy failed after it was interrupted; going back first."
-                    );
-                    await GoBackAsync(previous, null, token);
-                }
-
-                return;
-            }
-
-            if (isFirst)
-                await Console.Error.WriteLineAsync(
-                    $"Waiting for {ProjectObjects.NameOf(((Resource?)migration ?? rollout!).Key)} of the last deploy."
-                ); // one is there
-            await Task.Delay(ProjectObjects.PollInterval * 5, token);
-        }
-    }
-
-    /// <param name="previous">What a later <c>--rollback</c> gets.</param>
-    /// <returns>The release's routes.</returns>
-    async Task<List<Ingress>> GoBackAsync(Release release, Release? previous, CancellationToken token)
-    {
-        var (live, pods) = (await objects.AllAsync(token), await objects.PodsAsync(token));
-        Orchestrator.Compose.Syntax.Diagnostics problems = new();
-        var manifests = ReleaseConverter.Again(release, objects.Namespace, [.. live, .. pods], problems);
-        if (problems.Errors is [var invalid, ..])
-            throw new CliException($"can't go back: {invalid}");
-        var failed = live.Where(each => each is Job job && job.IsFailed() && !ProjectChanges.IsOneOff(job)).ToList();
-        RemoveNamesOfGoneJobs(manifests, live.Except(failed));
-        var (wanted, needs) = (
-            manifests.ToDictionary(each => each.Resource.Key, each => each.Resource),
-            Release.Needs(manifests)
-        );
-        foreach (var key in needs.Where(key => !live.Exists(each => each.Key == key)))
-            _ = await objects.FindAsync(key, token)
-                ?? throw new CliException(
-                    $"can't go back: the earlier release needs {ProjectObjects.NameOf(key)}, which is gone"
-                );
-        await objects.DeleteAsync(
-            live.Where(each => wanted.TryGetValue(each.Key, out var next) && ProjectChanges.ChangesAddress(each, next)),
-            token
-        );
-        ReleaseWait wait = new(objects, [], pods, release.Settings) { IgnoresDependencies = true };
-        try
-        {
-            var changed = await WriteAsync(
-                new(objects, project with { Diagnostics = problems }, live),
-                manifests,
-                new(release.Settings, _run, IsFinished: true) { Previous = previous },
-                token
-            );
-            wait.Add(wanted.Values.Where(each => changed.Contains(each.Key)));
-            await wait.UntilAsync(ReleaseStep.Serving, token);
-        }
-        catch (ReleaseFailedException failure)
-        {
-            await failure.PrintAsync(objects, token);
-            throw new CliException(
-                $"the earlier release does not work either; see `orch status -n {objects.Namespace}`"
-            );
-        }
-
-        needs.UnionWith(NeedsOf(previous).Concat(live.OfType<Job>().Except(failed).SelectMany(ProjectChanges.Needs)));
-        var unused = live.Where(each =>
-            each is Secret or ConfigMap && Release.IsLaterVersion(each) && !needs.Contains(each.Key)
-        );
-        await objects.DeleteAsync(
-            [
-                .. failed,
-                .. live.Where(each =>
-                    Release.Includes(each)
-                    && ProjectChanges.AppliedOf(each) is not null
-                    && !wanted.ContainsKey(each.Key)
-                ),
-                .. unused,
-            ],
-            token
-        );
-        return [.. wanted.Values.OfType<Ingress>()];
-    }
-
-    /// <summary>A release has no jobs, so a failed one's Service would stay behind, and be reported as having no pods.</summary>
-    static void RemoveNamesOfGoneJobs(List<ManifestObject> manifests, IEnumerable<Resource> staying)
-    {
-        var services = manifests
-            .Select(each => each.Resource)
-            .Where(each => each is Deployment or DaemonSet or StatefulSet)
-            .Concat(staying.Where(each => each is Job or CronJob))
-            .Select(each => each.Metadata.Labels.GetValueOrDefault(ComposeNames.ServiceLabel))
-            .ToHashSet();
-        manifests.RemoveAll(each =>
-            each.Resource is Service { Spec: { Ports.Count: 0 } spec }
-            && spec.Selector.TryGetValue(ComposeNames.ServiceLabel, out var service)
-            && !services.Contains(service)
-        );
-    }
-
-    /// <summary>The state goes with the objects, so that an interrupted run leaves a true one.</summary>
-    async Task<HashSet<ResourceKey>> WriteAsync(
-        ProjectApply apply,
-        List<ManifestObject> manifests,
-        DeployState state,
-        CancellationToken token
-    )
-    {
-        var changed = await apply.WriteAsync(manifests, [state.ToManifest(objects.Project, objects.Namespace)], token);
-        options.Report(apply.Project);
-        _state = changed is null ? _state : state;
-        return changed ?? throw new ReleaseFailedException("the cluster rejected the release", null);
-    }
-
-    Task FinishAsync(CancellationToken token) =>
-        _state is null ? Task.CompletedTask : FinishAsync(_state with { IsFinished = true }, token);
-
-    async Task FinishAsync(DeployState state, CancellationToken token)
-    {
-        if ((await DeployState.ReadAsync(objects, token))?.Run == _run)
-            await objects.ApplyAsync([state.ToManifest(objects.Project, objects.Namespace).Written], token);
-    }
-
-    HashSet<ResourceKey> NeedsOf(Release? release) =>
-        release is null ? [] : Release.Needs(ReleaseConverter.Again(release, objects.Namespace, [], new()));
-
-    static void NoteFirstDeploy(ConvertedProject converted, DeploySettings settings)
-    {
-        foreach (var note in converted.Notes)
-            Console.Error.WriteLine($"note: {note}");
-        if (settings.UsesDotEnv)
-            Console.Error.WriteLine("note: web gets the variables of .env");
     }
 }

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Orchestrator.Cli.Commands.Applications.Compose;
 using Orchestrator.Cli.Connection;
-using Orchestrator.Cli.Output;
 using Orchestrator.Compose.Deploy;
 using Orchestrator.Model.Services;
 

@@ -4,7 +4,6 @@ using Orchestrator.Cli.Commands.Applications.Compose;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Diagnosis;
 using Orchestrator.Contracts;
-using Orchestrator.Diagnosis.Text;
 using Orchestrator.Model.Outcomes;
 using Orchestrator.Model.Pods;
 

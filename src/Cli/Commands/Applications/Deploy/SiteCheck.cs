@@ -6,7 +6,6 @@ using System.Text;
 using Orchestrator.Cli.Commands.Applications.Compose;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Diagnosis;
-using Orchestrator.Cli.Output;
 using Orchestrator.Compose.Deploy;
 using Orchestrator.Contracts.Dialing;
 using Orchestrator.Model.Configuration;
