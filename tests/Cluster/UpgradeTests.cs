@@ -58,8 +58,7 @@ public sealed class UpgradeTests
             // What ran before the upgrade may still start its image, and the application can be deployed again.
             await cluster.OrchAsync("rollout", "restart", "deployment/borrowed");
             await cluster.OrchAsync("rollout", "status", "deployment/borrowed", "--timeout", "120");
-            await File.AppendAllTextAsync($"{cluster.Lan.Directory}/shop/.env", "VERSION=2\n");
-            foreach (var flags in (string[][])[[], ["--preview=pr-1"]]) await Shell.RunAsync(["env", "-C", $"{cluster.Lan.Directory}/shop", .. cluster.OrchCommand(["deploy", .. flags])]);
+            await new EarlierApplication(cluster).AdoptAsync();
         }
 
         foreach (var site in deployed) await cluster.HoldsAsync(async () => await cluster.StatusOfPageAsync(leader, site) == "200", site);

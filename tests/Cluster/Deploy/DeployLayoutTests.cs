@@ -76,6 +76,58 @@ public sealed class DeployLayoutTests(SharedCluster shared, ITestOutputHelper lo
                 """;
     }
 
+    [Fact]
+    public async Task A_Procfile_in_a_monorepo_runs_as_a_worker_and_then_as_a_site()
+    {
+        var app = _folder.CreateSubdirectory("apps/mailer");
+        await File.WriteAllTextAsync($"{app}/Dockerfile", "FROM hello:1\nCOPY apps/mailer/Procfile /site/index.html\n");
+        const string Processes =
+            "release: echo migrated with $KEY\nworker: trap exit TERM; echo works with $KEY; sleep 999 & wait\n";
+        await File.WriteAllTextAsync($"{app}/Procfile", Processes);
+        await File.WriteAllTextAsync($"{_folder}/.env", "KEY=one\n");
+        (await DeployAsync("mailer", "-f", "apps/mailer/Dockerfile", "--host", "none", "--monitor", "0")).Succeeded();
+        await LogsAsync("release", "migrated with one");
+
+        await File.WriteAllTextAsync($"{_folder}/new.env", "KEY=two\nMORE=x\n");
+        await Cluster.OrchAsync("env", "-p", "mailer", "import", $"{_folder}/new.env");
+        await LogsAsync("worker", "works with two");
+        await Cluster.OrchAsync("env", "-p", "mailer", "unset", "MORE");
+        Assert.Equal(["NAME   IN", "KEY    .env"], (await Cluster.OrchAsync("env", "-p", "mailer", "list")).Lines);
+        Assert.Equal("two\n", (await Cluster.OrchAsync("env", "-p", "mailer", "get", "KEY")).Output);
+
+        await File.WriteAllTextAsync($"{app}/Procfile", $"{Processes}web: {Serve}\n");
+        (await DeployAsync("mailer", "--host", "mailer.example", "--issuer", "none")).Succeeded();
+        await Cluster.OrchAsync("app", "redirect", "-p", "mailer", "www.mailer.example");
+        using var client = Client("mailer.example");
+        Assert.StartsWith(Processes, await client.GetStringAsync("/"));
+        await Cluster.HoldsAsync(
+            async () =>
+                (
+                    await Cluster.Lan.Outer.TryAsync(
+                        "curl",
+                        "-so/dev/null",
+                        "-w%{redirect_url}",
+                        "-HHost: www.mailer.example",
+                        $"http://{Cluster.Hosts[1].Address}/a?b"
+                    )
+                ).Output == "http://mailer.example/a?b",
+            "the redirect"
+        );
+        await Cluster.OrchAsync("scale", "deploy/web", "--replicas", "0", "-n", "mailer");
+        Assert.Contains("web stays scaled to 0", (await DeployAsync("mailer")).Succeeded().Error);
+        await RemoveAsync("mailer");
+
+        Task LogsAsync(string service, string line) =>
+            Cluster.HoldsAsync(
+                async () =>
+                    (await Cluster.OrchAsync("app", "logs", "-p", "mailer", service)).Output.Contains(
+                        line,
+                        StringComparison.Ordinal
+                    ),
+                line
+            );
+    }
+
     public void Dispose() => _folder.Delete(recursive: true);
 
     async Task WriteDockerfileAsync(string page, int port, string instruction = "", string start = "")

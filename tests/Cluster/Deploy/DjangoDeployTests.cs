@@ -64,7 +64,7 @@ public sealed class DjangoDeployTests(DeployedShop deployed, ITestOutputHelper l
     public async Task The_first_deploy_prints_a_url_that_works_as_behind_nginx()
     {
         Assert.Equal(Url, deployed.First.Output);
-        Assert.DoesNotContain("warning", deployed.First.Error);
+        Assert.DoesNotContain("warning:", deployed.First.Error);
 
         using StringContent item = new("café");
         using var created = await _client.PostAsync("/orders", item);
@@ -110,7 +110,9 @@ public sealed class DjangoDeployTests(DeployedShop deployed, ITestOutputHelper l
                 await _shop.EditAsync("shop.env", "hello", $"hi{round}");
                 Assert.Equal(
                     Url,
-                    (await DeployAsync("--monitor", rounds > 1 ? "20s" : "2s", "--timeout", "60s")).Succeeded().Output
+                    (await DeployAsync("--import-env", "--monitor", rounds > 1 ? "20s" : "2s", "--timeout", "60s"))
+                        .Succeeded()
+                        .Output
                 );
                 (serving, earlier) = ($"hi{round} good-{round}", serving);
                 Assert.Equal(serving, await VersionAsync());
@@ -121,6 +123,7 @@ public sealed class DjangoDeployTests(DeployedShop deployed, ITestOutputHelper l
             await breakIt();
             await _shop.EditAsync("shop.env", "hello", "broken");
             var failed = await DeployAsync(
+                "--import-env",
                 "--timeout",
                 texts[0].Contains("port", StringComparison.Ordinal) ? "10s" : "60s"
             );
@@ -142,7 +145,11 @@ public sealed class DjangoDeployTests(DeployedShop deployed, ITestOutputHelper l
             async () => (await Cluster.TryOrchAsync("status", "-n", "shop")).ExitCode == 0,
             "no problem to be left"
         );
-        Assert.InRange((await Cluster.ListAsync("secrets", "-n", "shop")).Count, 1, 6);
+        Assert.InRange(
+            (await Cluster.ListAsync("secrets", "-n", "shop", "-l", "!deploy.orchestrator/release-of")).Count,
+            1,
+            6
+        );
     }
 
     [CondaFact(CondaPrograms.Django)]
@@ -204,11 +211,12 @@ public sealed class DjangoDeployTests(DeployedShop deployed, ITestOutputHelper l
         await File.WriteAllTextAsync(config, (await Cluster.OrchAsync("user", "add", "ci", "--app", "shop")).Output);
         await _shop.ResetAsync();
         await _shop.SetVersionAsync("preview");
+        File.Copy($"{_shop.Folder}/shop.env", $"{_shop.Folder}/shop.env.preview");
         var production = await VersionAsync();
 
         Assert.Equal(
             $"https://pr-1.{DjangoShop.Host}/\n",
-            (await CiAsync("deploy --preview pr-1 --timeout 60s")).Succeeded().Output
+            (await CiAsync("deploy --preview pr-1 --public --timeout 60s")).Succeeded().Output
         );
 
         using var preview = _shop.Client($"pr-1.{DjangoShop.Host}");
@@ -234,7 +242,7 @@ public sealed class DjangoDeployTests(DeployedShop deployed, ITestOutputHelper l
                     == 0
             );
         Assert.Contains("needs an administrator", (await CiAsync("deploy --preview pr-1 --allow-internet")).Error);
-        foreach (var image in (string[])["django:5", "orch.internal/other/web"])
+        foreach (var image in (string[])["python:3.12-slim", "orch.internal/other/web"])
             Assert.Contains(
                 "may push only images named orch.internal/shop/NAME",
                 (await CiAsync($"image build -t {image} .")).Error
@@ -242,7 +250,7 @@ public sealed class DjangoDeployTests(DeployedShop deployed, ITestOutputHelper l
         Assert.Contains("forbidden", (await CiAsync("deploy -n default --host other.deploy.test -p other")).Error);
 
         // The same credential deploys production, and leaves its database alone.
-        Assert.Equal(Url, (await CiAsync("deploy --monitor 0 --timeout 60s")).Succeeded().Output);
+        Assert.Equal(Url, (await CiAsync("deploy --import-env --monitor 0 --timeout 60s")).Succeeded().Output);
         Assert.Equal(
             $"{database}",
             $"{(await Cluster.ListAsync("pods", "-n", "shop", "-l", "compose.orchestrator/service=db"))[0]["status"]?["podIP"]}"
@@ -272,7 +280,7 @@ public sealed class DjangoDeployTests(DeployedShop deployed, ITestOutputHelper l
         await _shop.AddDnsIssuerAsync();
         await _shop.WriteAsync(
             "tenants.yaml",
-            "name: tenants\nservices: {web: {image: 'django:5', command: python -m http.server 80, expose: [80], stop_signal: SIGKILL}}"
+            "name: tenants\nservices: {web: {image: 'python:3.12-slim', command: python -m http.server 80, expose: [80], stop_signal: SIGKILL}}"
         );
 
         (

@@ -19,7 +19,7 @@ public sealed class SiteTests : IAsyncLifetime, IAsyncDisposable
         await Shell.RunAsync("find", _shop.Folder, "-mindepth", "1", "-delete");
         await _shop.WriteAsync(
             "Dockerfile",
-            "FROM django:5\nCOPY page /site/index.html\nEXPOSE 80\nSTOPSIGNAL SIGKILL\nCMD [\"python\", \"-m\", \"http.server\", \"-d\", \"/site\", \"80\"]\n"
+            "FROM python:3.12-slim\nCOPY page /site/index.html\nEXPOSE 80\nSTOPSIGNAL SIGKILL\nCMD [\"python\", \"-m\", \"http.server\", \"-d\", \"/site\", \"80\"]\n"
         );
     }
 

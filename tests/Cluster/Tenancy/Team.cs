@@ -37,6 +37,7 @@ sealed class Team(string name, string folder)
     {
         Directory.CreateDirectory(folder);
         Write("secret.env", $"PASSWORD={this[Place.Secret]}\n");
+        Write("secret.env.preview", $"PASSWORD={this[Place.Secret]}\n");
         Write("image", $"{this[Place.Image]}\n");
         Write("dump", $"{this[Place.Dump]}\n");
         Write(
