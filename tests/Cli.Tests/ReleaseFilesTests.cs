@@ -1,7 +1,6 @@
 using Orchestrator.Cli.Commands.Applications.Compose;
 using Orchestrator.Cli.Commands.Applications.Deploy;
 using Orchestrator.Cli.Commands.Applications.Images;
-using Orchestrator.Cli.Commands.Objects;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Compose;
 using Orchestrator.Compose.Conversion;
