@@ -14,7 +14,7 @@ public sealed partial class OwnKeyTests
     [
         "storage.orchestrator/v1",
         .. Bare("local", "replicated", "sized"), // provisioners
-        .. Bare("ingress", "registry", "alert-receiver", "self-test-failed"), // a controller, a token issuer, a Secret type, a taint
+        .. Bare("ingress", "registry", "alert-receiver", "release", "self-test-failed"), // a controller, a token issuer, Secret types, a taint
         .. Bare("build", "command", "digest", "operation", "receiver", "silence"), // in audit events
         .. Bare("container", "id", "image", "managed", "pod"), // for container runtimes
     ];
