@@ -1,4 +1,7 @@
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
+using Orchestrator.Model.Pods;
+using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Diagnosis;
 
@@ -20,12 +23,27 @@ public static class ServerFindings
     public static ResourceKey Cluster { get; } = new("Cluster", "", "cluster");
 
     public static Finding QuorumLost(string observer, IReadOnlyList<ServerReport> servers) =>
-        new(Cluster, $"server {observer} reaches no quorum: pods keep running, but changes and failover have stopped")
+        new(Cluster, $"server {observer} reaches no quorum: changes and failover have stopped, and so do fenced pods")
         {
             AlertName = AlertNames.QuorumLost,
             Causes = [.. Failures(servers)],
             Advice = $"bring the other servers back, or repair the network of {observer}",
         };
+
+    /// <summary>The pods that a lost quorum stops. Their status can't say so, because nothing can be written.</summary>
+    /// <param name="nodes">Those that the user may see.</param>
+    public static IEnumerable<Finding> FencedPods(IEnumerable<Pod> pods, IEnumerable<Node> nodes)
+    {
+        var unfenced = nodes
+            .Where(node => (node.Status.FenceSeconds ?? node.Status.MovableFenceSeconds) is null)
+            .Select(node => node.Name)
+            .ToHashSet();
+        return from pod in pods
+            where pod.Metadata.Controller()?.Kind == StatefulSet.KindName && !pod.IsTerminal()
+            where pod.Spec.NodeName is { } node && !unfenced.Contains(node)
+            where AutomaticFailover.CanMove(pod, pod.Status.MovableVolumes)
+            select new Finding(pod.Key, "is fenced, so it is stopped while its node reaches no quorum");
+    }
 
     public static bool HasQuorum(IReadOnlyList<ServerReport> servers) =>
         servers.Count(each => each is { IsVoter: true, Failure: "" }) > servers.Count(each => each.IsVoter) / 2;

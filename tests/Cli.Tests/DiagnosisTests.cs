@@ -3,6 +3,8 @@ using Orchestrator.Diagnosis;
 using Orchestrator.Manifests.Text;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
+using Orchestrator.Model.Pods;
 using Orchestrator.Testing;
 
 namespace Orchestrator.Cli.Tests;
@@ -43,6 +45,27 @@ public sealed class DiagnosisTests
         Assert.Empty(
             new Diagnoser(new ClusterView(claim) { Hidden = new HashSet<string> { "Node" } }, Objects.Now).Problems()
         );
+    }
+
+    [Theory]
+    [InlineData("StatefulSet", "", "fenceSeconds: 10", true)]
+    [InlineData("StatefulSet", "", "", false)]
+    [InlineData("StatefulSet", "tolerations: [{operator: Exists}]", "movableFenceSeconds: 10", false)]
+    [InlineData(
+        "StatefulSet",
+        "volumes: [{name: v, persistentVolumeClaim: {claimName: c}}]",
+        "fenceSeconds: 10",
+        false
+    )]
+    [InlineData("ReplicaSet", "", "fenceSeconds: 10", false)]
+    public void A_lost_quorum_stops_only_fenced_pods(string owner, string spec, string promise, bool stops)
+    {
+        var pod = Read(
+            $$"""{apiVersion: v1, kind: Pod, metadata: {name: p, namespace: a, ownerReferences: [{apiVersion: apps/v1, kind: {{owner}}, name: db, uid: u, controller: true}]}, spec: {nodeName: n1, containers: [], {{spec}} } }"""
+        );
+        var node = Read($$"""{apiVersion: v1, kind: Node, metadata: {name: n1}, status: { {{promise}} } }""");
+
+        Assert.Equal(stops, ServerFindings.FencedPods(pod.OfType<Pod>(), node.OfType<Node>()).Any());
     }
 
     [Theory]

@@ -71,6 +71,9 @@ public sealed class AlertTests
         await SentAsync(Quorum, "firing");
         Assert.Contains($"server {survivor.Name} reaches no quorum", $"{Alerts("/am", Quorum)[0]}");
         Assert.Single(Alerts("/am", Crash));
+        var status = await cluster.TryOrchAtAsync(survivor, "status");
+        Assert.Contains("NO QUORUM", status.Output, StringComparison.Ordinal);
+        Assert.Matches(@"Pods: +unknown; \d+ of \d+ were last seen ready", status.Output);
 
         await cluster.Lan.ConnectAsync(first, connected: true);
         cluster.Start(first);

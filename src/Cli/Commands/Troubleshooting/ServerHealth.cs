@@ -9,7 +9,9 @@ namespace Orchestrator.Cli.Commands.Troubleshooting;
 /// <summary>What the servers report, for <c>orch status</c> and the dashboard.</summary>
 static class ServerHealth
 {
-    public static async Task<(string? Summary, List<Finding> Problems)> ReadAsync(
+    const string NoQuorum = "NO QUORUM: changes fail and fenced pods stop; other pods keep running";
+
+    public static async Task<(string? Summary, List<Finding> Problems, bool HasQuorum)> ReadAsync(
         ClusterConnection cluster,
         CancellationToken token
     )
@@ -25,7 +27,13 @@ static class ServerHealth
         }
         catch (RpcException denied) when (denied.StatusCode is StatusCode.PermissionDenied or StatusCode.Unimplemented)
         {
-            return (null, []);
+            // Every user may ask who leads.
+            var version = await cluster.AskAsync(client =>
+                client.VersionAsync(new(), cancellationToken: token).ResponseAsync
+            );
+            return version.Leader.Length > 0
+                ? (null, [], true)
+                : (NoQuorum, [new(ServerFindings.Cluster, $"server {version.Server} knows no leader")], false);
         }
 
         var statuses = await Task.WhenAll(
@@ -56,11 +64,8 @@ static class ServerHealth
         );
         var summary = $"{servers.Count - problems.Count} of {servers.Count} healthy";
         problems.AddRange(ServerFindings.Conflicts(servers));
-        return (
-            ServerFindings.HasQuorum(servers)
-                ? summary
-                : $"{summary}; NO QUORUM: pods keep running, but changes fail and this view may be stale",
-            problems
-        );
+        return ServerFindings.HasQuorum(servers)
+            ? (summary, problems, true)
+            : ($"{summary}; {NoQuorum}", problems, false);
     }
 }

@@ -70,13 +70,16 @@ static class StatusCommand
                 var given = shared.GivenNamespace(parsed);
                 var health = ServerHealth.ReadAsync(cluster, token);
                 var (scope, found) = await LoadAsync(cluster, given, shared.Namespace(parsed), health, token);
-                var (servers, serverProblems) = await health;
+                var (servers, serverProblems, hasQuorum) = await health;
                 var ofCluster = await BackupHealth.ReadAsync(cluster, token);
                 var backups = scope.Length == 0 ? ofCluster : null;
                 var undo = await UndoReach.ReadAsync(cluster, scope, token);
                 List<Finding> findings =
                 [
                     .. serverProblems,
+                    .. hasQuorum
+                        ? []
+                        : ServerFindings.FencedPods(found.View.All.OfType<Pod>(), found.View.All.OfType<Node>()),
                     .. BackupHealth.Findings(backups),
                     .. found.Diagnoser.Problems(),
                 ];
@@ -102,7 +105,7 @@ static class StatusCommand
                 {
                     if (ofCluster is { IsCopy: true })
                         Console.WriteLine($"{CopyNotice.Text}\n");
-                    Show(scope, servers, backups, undo, found.Diagnoser, findings, parsed.GetValue(all));
+                    Show(scope, (servers, hasQuorum), backups, undo, found.Diagnoser, findings, parsed.GetValue(all));
                     ShowWarnings(warnings, parsed.GetValue(all));
                 }
 
@@ -139,7 +142,7 @@ static class StatusCommand
 
     static void Show(
         string scope,
-        string? servers,
+        (string? Summary, bool HasQuorum) servers,
         ClusterBackupStatus? backups,
         UndoReach undo,
         Diagnoser diagnoser,
@@ -152,12 +155,12 @@ static class StatusCommand
             view.All.OfType<Node>().ToList(),
             view.All.OfType<Pod>().Where(pod => !pod.IsTerminal()).ToList()
         );
-        if (servers is not null)
-            Console.WriteLine($"Servers:  {servers}");
+        if (servers.Summary is not null)
+            Console.WriteLine($"Servers:  {servers.Summary}");
         if (!view.Hidden.Contains(Node.KindName))
-            Console.WriteLine($"Nodes:    {nodes.Count(node => node.IsReady())} of {nodes.Count} ready");
+            Console.WriteLine($"Nodes:    {Ready(nodes.Count(node => node.IsReady()), nodes.Count)}");
         Console.WriteLine(
-            $"Pods:     {pods.Count(pod => pod.IsReady())} of {pods.Count} ready{(scope.Length > 0 ? $" in {scope}" : "")}"
+            $"Pods:     {Ready(pods.Count(pod => pod.IsReady()), pods.Count)}{(scope.Length > 0 ? $" in {scope}" : "")}"
         );
         if (backups is not null)
             Console.WriteLine(TerminalText.Line($"Backups:  {BackupHealth.Summary(backups)}"));
@@ -183,6 +186,9 @@ static class StatusCommand
             Console.WriteLine($"{rest} more, {findings.Count - problems.Count} of them in progress: orch status --all");
         if (problems.Find(each => view.Find(each.Subject) is not null) is { } first)
             Console.WriteLine($"\nFor details: orch why {Located(first)}");
+
+        string Ready(int ready, int count) =>
+            servers.HasQuorum ? $"{ready} of {count} ready" : $"unknown; {ready} of {count} were last seen ready";
     }
 
     static void ShowWarnings(List<Finding> warnings, bool all)
