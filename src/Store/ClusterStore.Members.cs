@@ -98,6 +98,23 @@ public sealed partial class ClusterStore
     /// <inheritdoc cref="IStateLog.StepDownAsync"/>
     public Task StepDownAsync(CancellationToken token) => _log.StepDownAsync(token);
 
+    /// <summary>Before a planned stop: has another server lead, if this one does and the others are a majority.</summary>
+    /// <returns>False if that took more than an election timeout. The others then elect a leader by themselves.</returns>
+    public async Task<bool> HandOverAsync()
+    {
+        if (_log is not RaftStateLog { HasSuccessor: true }) return true;
+        using var time = new CancellationTokenSource(_options.ElectionTimeoutLower);
+        try
+        {
+            await _log.StepDownAsync(time.Token);
+            return true;
+        }
+        catch (Exception late) when (late is OperationCanceledException or StoreUnavailableException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>For the leader's Peer service.</summary>
     internal Task ChangeMembersHereAsync(IPEndPoint member, bool add, CancellationToken token) =>
         add ? _log.AddMemberAsync(member, token) : _log.RemoveMemberAsync(member, token);

@@ -70,7 +70,7 @@ public interface IStateLog : IAsyncDisposable
     /// <exception cref="MembershipException">It can't be: it is no member, or another change is under way.</exception>
     Task RemoveMemberAsync(IPEndPoint member, CancellationToken token);
 
-    /// <summary>Resigns, and stays out of elections until another member leads, or for a few election timeouts.</summary>
+    /// <summary>Resigns, has the followers campaign at once, and stays out of elections until another member leads, or for a few election timeouts.</summary>
     /// <exception cref="NotLeaderException">This member does not lead.</exception>
     Task StepDownAsync(CancellationToken token);
 

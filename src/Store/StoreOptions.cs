@@ -41,8 +41,7 @@ public sealed record StoreOptions(string DataDirectory, IPEndPoint RaftEndpoint,
     public TimeSpan RequestTimeout { get; init; } = ClusterTiming.Fastest.RaftRequest;
 
     /// <summary>
-    /// How long a member may take to answer a pre-vote or to be connected to. An election waits for every answer, so that it costs
-    /// thrice this when one member hangs or is cut off: for the question, the vote and the first entry.
+    /// How long a member may take to answer a ping or to be connected to, unless it is known to be down.
     /// </summary>
     public TimeSpan VoteTimeout { get; init; } = ClusterTiming.Fastest.RaftPreVote;
 
@@ -99,10 +98,13 @@ public sealed record StoreOptions(string DataDirectory, IPEndPoint RaftEndpoint,
     public TimeSpan HistoryAge { get; init; } = TimeSpan.FromHours(24);
 
     /// <summary>
-    /// This server comes to a cluster that is there already. It starts without members, follows when it is made one, and
-    /// only then learns who the others are.
+    /// This server comes to a cluster that is there already, whose voters are <see cref="Members"/>. It follows when
+    /// it is made one of them.
     /// </summary>
     public bool Join { get; init; }
+
+    /// <summary>The log index as of which <see cref="Members"/> are known. Earlier changes of the members are ignored.</summary>
+    public long MembersIndex { get; init; }
 
     /// <summary>Where a server that is not among <see cref="Members"/> serves the Peer service: one that came later.</summary>
     public Func<IPEndPoint, Uri>? PeerAt { get; init; }

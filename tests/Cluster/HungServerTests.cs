@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Orchestrator.Testing.Clusters;
 
 namespace Orchestrator.Cluster;
@@ -8,34 +7,18 @@ namespace Orchestrator.Cluster;
 [Trait("Run", "alone")] // the other nodes race their fences, with the default timing
 public sealed class HungServerTests
 {
-    /// <summary>One split vote fits. After a second, the fences fall by design (docs/limits.md).</summary>
-    static readonly TimeSpan LongestElection = TimeSpan.FromSeconds(5);
-
     [Fact]
     public async Task A_host_whose_daemon_hangs_loses_its_pods_and_the_others_none()
     {
-        List<TimeSpan> elections = [];
-        while (elections.Count < 3)
-        {
-            await using var cluster = await TestCluster.StartAsync();
-            await cluster.ApplyAsync(Given.StatefulSet("kept", replicas: 3, version: "1"));
-            var before = await PodView.ReadyAsync(cluster, "kept", 3);
-            Assert.Equal(3, before.Select(pod => pod.Node).Distinct().Count());
-            var processes = OtherProcesses(cluster);
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.ApplyAsync(Given.StatefulSet("kept", replicas: 3, version: "1"));
+        var before = await PodView.ReadyAsync(cluster, "kept", 3);
+        Assert.Equal(3, before.Select(pod => pod.Node).Distinct().Count());
+        var processes = OtherProcesses(cluster);
 
-            var sinceHang = Stopwatch.StartNew();
-            cluster.Hosts[0].Pause();
-            var write = await cluster.TryOrchAtAsync(cluster.Hosts[1], "create", "configmap", "after-the-election");
-            elections.Add(sinceHang.Elapsed);
-            if (elections[^1] > LongestElection)
-                continue;
-
-            write.Succeeded();
-            await AssertOnlyItsPodMovesAsync(cluster, before, processes);
-            return;
-        }
-
-        Assert.Fail($"every election was slow: {string.Join(", ", elections)}");
+        cluster.Hosts[0].Pause();
+        (await cluster.TryOrchAtAsync(cluster.Hosts[1], "create", "configmap", "after-the-election")).Succeeded();
+        await AssertOnlyItsPodMovesAsync(cluster, before, processes);
     }
 
     static async Task AssertOnlyItsPodMovesAsync(

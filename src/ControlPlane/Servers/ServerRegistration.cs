@@ -44,22 +44,22 @@ sealed partial class ServerRegistration(
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         var alone = 0;
-        var led = false;
+        var hasVoted = false;
         using PeriodicTimer timer = new(Pause, clock);
         while (!stoppingToken.IsCancellationRequested)
         {
             try
             {
                 alone = store.Leader is null ? alone + 1 : 0;
-                led |= store.Leader is not null;
-                if (store.Leader is not null)
+                hasVoted |= store.Members.Contains(store.Self);
+                if (!options.Learner && !hasVoted) await PromoteAsync(stoppingToken); // also if a leader was lost in the middle of it
+                else if (store.Leader is not null)
                 {
                     await RegisterAsync(stoppingToken);
                     if (!options.HasIngress && Mesh.MemberCidrs.Remove(store.Current, options.ServerName) is { } removal) await WriteAsync([removal], stoppingToken);
                     if (Mesh.EncryptionSwitch.Chosen(store.Current, options.PodEncryption) is { } option && Mesh.EncryptionSwitch.Decide(store.Current, option) is { } change && await WriteAsync([change], stoppingToken) is Applied) Switched(option);
                     servers.Heard(ServerInfo.All(store.Current).Select(server => server.Api));
                 }
-                else if (!options.Learner && !led) await PromoteAsync(stoppingToken);
 
                 if (alone > PatientLooks && await IsRemovedAsync(stoppingToken))
                 {

@@ -174,6 +174,15 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
     public Task HandOverVipAsync(IServiceProvider services) =>
         services.GetService<VipMonitor>()?.LeaveAsync() ?? Task.CompletedTask;
 
+    public async Task HandOverLeadershipAsync()
+    {
+        if (!await Opened.Store.HandOverAsync())
+            LogNoSuccessor(logs.CreateLogger("orchd"));
+    }
+
+    [LoggerMessage(2006, LogLevel.Information, "No other server has taken over as the leader yet; stopping anyway")]
+    static partial void LogNoSuccessor(ILogger log);
+
     public ValueTask CloseAsync() => Opened.Store.DisposeAsync();
 
     public void Dispose()

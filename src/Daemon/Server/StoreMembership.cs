@@ -16,9 +16,8 @@ static class StoreMembership
     /// A former member without its data is rejected: it has lost its log and vote, so committed writes could be lost.
     /// </summary>
     /// <returns>
-    /// Options whose initial members are the voters and this server, so it can vote as soon as it counts towards the
-    /// quorum. Otherwise a cluster of two could stay leaderless permanently. It can't win an election before its
-    /// promotion, because its log lacks that entry.
+    /// Options whose initial members are the voters, so that this server can vote as soon as it counts towards the
+    /// quorum, before it has that entry. Otherwise a cluster of two could stay leaderless permanently.
     /// </returns>
     /// <exception cref="StartException">It can't join, or its data are lost.</exception>
     public static async Task<StoreOptions> EnterAsync(
@@ -68,27 +67,28 @@ static class StoreMembership
                     cancellationToken: token
                 );
                 // Nobody sends a learner the log: it has what it begins with.
-                var index = settings.Learner
-                    ? (
-                        await asked.StatusAsync(
+                var index = settings.Learner ? (await StatusAsync()).AppliedIndex : 0;
+                await ClusterStore.FetchSnapshotAsync(options, [peers.At(server)], index, token);
+                var status = await StatusAsync(); // after the snapshot, which hides the changes before it
+                return options with
+                {
+                    Members =
+                    [
+                        .. status
+                            .Voters.Select(IPEndPoint.Parse)
+                            .Select(raft => new StoreMember(raft, settings.ApiOf(raft.Address))),
+                    ],
+                    MembersIndex = status.AppliedIndex,
+                };
+
+                Task<ServerStatus> StatusAsync() =>
+                    asked
+                        .StatusAsync(
                             new StatusRequest(),
                             deadline: DateTime.UtcNow + settings.Timing.PeerCall,
                             cancellationToken: token
                         )
-                    ).AppliedIndex
-                    : 0;
-                await ClusterStore.FetchSnapshotAsync(options, [peers.At(server)], index, token);
-                if (settings.Learner)
-                    return options;
-                var voters = members
-                    .Members.Where(member => member.Role != MemberRole.Learner)
-                    .Select(member => IPEndPoint.Parse(member.Raft))
-                    .Append(options.RaftEndpoint);
-                return options with
-                {
-                    Join = false,
-                    Members = [.. voters.Select(raft => new StoreMember(raft, settings.ApiOf(raft.Address)))],
-                };
+                        .ResponseAsync;
             }
             catch (RpcException refused) when (!token.IsCancellationRequested)
             {

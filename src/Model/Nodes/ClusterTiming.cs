@@ -45,7 +45,7 @@ public sealed record ClusterTiming
 
     // Raft
 
-    /// <summary>A narrow range, because a member does not vote before its own timeout has expired.</summary>
+    /// <summary>With the longest random delay of an attempt. A narrow range does, because a member yields to one that asks first.</summary>
     public TimeSpan MaxElectionTimeout =>
         ElectionTimeout + Max(Milliseconds(MinElectionMilliseconds), ElectionTimeout / 5);
 
@@ -55,8 +55,8 @@ public sealed record ClusterTiming
     public TimeSpan RaftRequest => ElectionTimeout * 2;
 
     /// <summary>
-    /// For a pre-vote, or a connection with its TLS handshake. A miss costs a whole election timeout, and a hung member
-    /// adds up to three of these to an election.
+    /// For a ping, or a connection with its TLS handshake. A hung member that is not known to be down adds up to three
+    /// of these to an election.
     /// </summary>
     public TimeSpan RaftPreVote =>
         Min(ElectionTimeout * 0.4, Tick + Max(TimeSpan.Zero, ElectionTimeout - Default.ElectionTimeout));

@@ -30,6 +30,9 @@ interface IServerRole : IServerCredentials, IDisposable
     /// <summary>Waits until another server has the virtual IP, if one can take it.</summary>
     Task HandOverVipAsync(IServiceProvider services);
 
+    /// <summary>If this server leads, waits until another one does, for at most an election timeout.</summary>
+    Task HandOverLeadershipAsync();
+
     ValueTask CloseAsync();
 }
 

@@ -74,9 +74,13 @@ static class OrchdHost
         async Task BeforeStopAsync()
         {
             if (settings.DrainPatience is { } patience) await new Draining(membership, TimeProvider.System, log).RunAsync(patience);
-            if ((agent is null && settings.Vip is null) || !await shutdown.IsDueAsync(log)) return;
-            if (server is not null) await server.HandOverVipAsync(app.Services);
-            if (agent is not null) await shutdown.StopPodsAsync(agent, log);
+            if ((agent is not null || settings.Vip is not null) && await shutdown.IsDueAsync(log))
+            {
+                if (server is not null) await server.HandOverVipAsync(app.Services);
+                if (agent is not null) await shutdown.StopPodsAsync(agent, log);
+            }
+
+            if (server is not null) await server.HandOverLeadershipAsync();
         }
     }
 

@@ -12,13 +12,22 @@ sealed class Dialing(RaftTls? tls, TimeSpan timeout)
 {
     readonly ConcurrentDictionary<EndPoint, Lazy<Task<(Socket Socket, Stream Stream)>>> _underWay = new();
 
-    public async Task<(Socket Socket, Stream Stream)> ConnectAsync(EndPoint member, CancellationToken token)
+    /// <param name="waits">False to fail at once unless a connection is ready.</param>
+    public async Task<(Socket Socket, Stream Stream)> ConnectAsync(EndPoint member, bool waits, CancellationToken token)
     {
+        // An attempt that failed while nobody waited says nothing about now.
+        if (_underWay.TryGetValue(member, out var earlier) && earlier.Value is { IsCompleted: true, IsCompletedSuccessfully: false } failed)
+        {
+            _underWay.TryRemove(KeyValuePair.Create(member, earlier));
+            _ = failed.Exception; // observed: the member's status has the failure
+        }
+
         var call = _underWay.GetOrAdd(member, each => new Lazy<Task<(Socket, Stream)>>(() => DialAsync(each)));
+        if (!call.Value.IsCompleted && !waits) throw new SocketException((int)SocketError.HostDown);
         try
         {
             var made = await call.Value.WaitAsync(token);
-            return _underWay.TryRemove(KeyValuePair.Create(member, call)) ? made : await ConnectAsync(member, token); // somebody else took it
+            return _underWay.TryRemove(KeyValuePair.Create(member, call)) ? made : await ConnectAsync(member, waits, token); // somebody else took it
         }
         catch (Exception) when (call.Value.IsCompleted && !call.Value.IsCompletedSuccessfully)
         {

@@ -30,6 +30,8 @@ static partial class LibraryProbe
 
         if (!WaitingRounds.IsAvailable)
             LogNoQueue(log);
+        if (!LibraryTimers.AreAvailable)
+            LogNoTimers(log);
     }
 
     static List<string> UnsafelyInherited() =>
@@ -48,4 +50,11 @@ static partial class LibraryProbe
             + "a slow follower may fall behind, and the leader may step down when another follower fails"
     )]
     private static partial void LogNoQueue(ILogger log);
+
+    [LoggerMessage(
+        2005,
+        LogLevel.Warning,
+        "The private members for elections of DotNext are missing, so a leader's planned stop costs an election timeout"
+    )]
+    private static partial void LogNoTimers(ILogger log);
 }

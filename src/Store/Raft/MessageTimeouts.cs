@@ -7,7 +7,7 @@ namespace Orchestrator.Store.Raft;
 /// <param name="Snapshot">A snapshot: it is flushed and verified before it is answered.</param>
 sealed record MessageTimeouts(TimeSpan Vote, TimeSpan SlowVote, TimeSpan Entries, TimeSpan Snapshot)
 {
-    public const byte RequestVote = 1, PreVote = 7;
+    public const byte RequestVote = 1, Resign = 2, Ping = 6, PreVote = 7;
 
     /// <summary>The round trips that are added for a distant member: TCP can send a lost segment twice in them.</summary>
     public const int RetransmitRoundTrips = 8;
@@ -15,7 +15,7 @@ sealed record MessageTimeouts(TimeSpan Vote, TimeSpan SlowVote, TimeSpan Entries
     /// <param name="kind">The first byte of a request (MessageType in DotNext.Net.Cluster 6.12.0).</param>
     public TimeSpan Of(byte kind) => kind switch
     {
-        RequestVote or PreVote => Vote,
+        RequestVote or Resign or Ping or PreVote => Vote,
         5 => Snapshot, // InstallSnapshot
         _ => Entries,
     };

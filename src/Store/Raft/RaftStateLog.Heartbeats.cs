@@ -41,8 +41,11 @@ public sealed partial class RaftStateLog
                 _options.NeedsFastHeartbeats(state) ? ClusterTiming.Fastest.RaftHeartbeat
                 : _startedAlone ? _options.ElectionTimeoutLower * HeartbeatShare(_options)
                 : (TimeSpan?)null;
-            await Task.Delay(period ?? ClusterTiming.Stall, _options.HeartbeatClock, closing);
-            if (period is not null)
+            await await Task.WhenAny(
+                changed,
+                Task.Delay(period ?? ClusterTiming.Stall, _options.HeartbeatClock, closing)
+            );
+            if (period is not null && !changed.IsCompleted)
                 _ = StartRoundAsync(closing);
         }
     }

@@ -48,14 +48,15 @@ public sealed partial class RaftStateLog : IStateLog
         _options = options;
         _lock = held;
         _proposals = new Proposals();
-        _startedAlone = MemberFile.Read(MembersPath(options)).Count == 1; // before the replay may write the file
+        _startedAlone = MemberFile.Read(MembersPath(options)).SetEquals([Self]); // before the replay may write the file
         _memberFile = new MemberFile(MembersPath(options));
         _machine = new RaftMachine(state, snapshots, _proposals, _memberFile, options, broken, logs.CreateLogger(LogCategory + nameof(RaftMachine)));
         _machine.Restore(); // before the log is opened: it reads the snapshot's index and replays from there
         _log = new RaftLog(options, _machine);
-        _transport = new RaftTransport(new MessageTimeouts(options.VoteTimeout, options.ElectionTimeoutLower * SlowVoteShare, options.RequestTimeout, options.SnapshotTimeout), options.Timing, options.Tls, options.BindAddress);
+        _campaign = new(options.ElectionTimeoutLower, options.ElectionTimeoutUpper - options.ElectionTimeoutLower, options.VoteTimeout, TimeProvider.System, Random.Shared.NextDouble);
+        _transport = new RaftTransport(this, new MessageTimeouts(options.VoteTimeout, options.ElectionTimeoutLower * SlowVoteShare, options.RequestTimeout, options.SnapshotTimeout), options.Timing, options.Tls, options.BindAddress);
         _cluster = new RaftCluster(Configuration(options, _transport, _memberFile, _startedAlone, logs)) { AuditTrail = PersistentState.Of(_log) };
-        _log.IsAlone = () => _cluster.Members.Count == 1;
+        _log.IsAlone = () => IsSoleMember;
         _cluster.MemberAdded += (_, added) =>
         {
             if (!Self.Equals(added.Member.EndPoint)) _growing.TrySetResult();
@@ -63,6 +64,7 @@ public sealed partial class RaftStateLog : IStateLog
         _cluster.LeaderChanged += (_, leader) =>
         {
             if (leader is { IsRemote: false }) Interlocked.Exchange(ref _ledTerm, Term);
+            if (leader is not null) _campaign.End();
             NoteLeader((IPEndPoint?)leader?.EndPoint);
             Interlocked.Exchange(ref _leaderChanged, NewSignal()).SetResult();
         };
@@ -118,13 +120,7 @@ public sealed partial class RaftStateLog : IStateLog
         try
         {
             if (DamagedData.Of(options) is { } damage) throw damage;
-            await MemberFile.CreateAsync(MembersPath(options), options.Join ? [] : options.Members.Select(member => member.Raft), token);
-            var members = MemberFile.Read(MembersPath(options));
-            if (!members.Contains(options.RaftEndpoint) && !(options.Join && members.Count == 0))
-            {
-                throw new NotAMemberException(options.DataDirectory, options.RaftEndpoint, members);
-            }
-
+            await FirstMembers.EnsureAsync(options, token);
             MemberFile.AddChecksum(MembersPath(options));
             var snapshots = new SnapshotDirectory(SnapshotsPath(options));
             log = new RaftStateLog(options, state, held, snapshots, broken, logs);
@@ -141,6 +137,7 @@ public sealed partial class RaftStateLog : IStateLog
             await log._cluster.StartAsync(token);
             log._watching = log.WatchForFailureAsync();
             log._heartbeats = log.SendHeartbeatsAsync(state, log._closing.Token);
+            log._pings = log.PingAsync(log._closing.Token);
             return log;
         }
         catch (Exception failure)
@@ -276,7 +273,7 @@ public sealed partial class RaftStateLog : IStateLog
         await _closing.CancelAsync();
         await _cluster.StopAsync(CancellationToken.None);
         await _cluster.DisposeAsync();
-        await Task.WhenAll(_watching, _heartbeats).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(_watching, _heartbeats, _pings, _succeeding).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _log.DisposeAsync();
         _memberFile.Dispose();
         _closing.Dispose();
@@ -291,7 +288,7 @@ public sealed partial class RaftStateLog : IStateLog
             ConfigurationStorage = members,
             ColdStart = false, // the member file names everyone from the start, even for one member alone
             LowerElectionTimeout = (int)options.ElectionTimeoutLower.TotalMilliseconds,
-            UpperElectionTimeout = (int)options.ElectionTimeoutUpper.TotalMilliseconds,
+            UpperElectionTimeout = (int)options.ElectionTimeoutLower.TotalMilliseconds, // Campaign adds the random part
             HeartbeatThreshold = isAlone ? SoleHeartbeatShare : HeartbeatShare(options),
             MaxReplicationLag = WaitingRounds.Most,
             RequestTimeout = TransferTimeout, // the transport breaks off long before what is not a snapshot

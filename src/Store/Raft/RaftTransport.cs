@@ -11,7 +11,7 @@ namespace Orchestrator.Store.Raft;
 /// The connections between members. The library's own have one timeout for all: long enough for a snapshot, it lets one hung member hold up
 /// every election, whose votes are all waited for. These know what is being asked, and break off each kind of request in its own time.
 /// </summary>
-sealed class RaftTransport(MessageTimeouts timeouts, ClusterTiming timing, RaftTls? tls, IPAddress? bindAddress) : IConnectionFactory, IConnectionListenerFactory
+sealed class RaftTransport(IElections elections, MessageTimeouts timeouts, ClusterTiming timing, RaftTls? tls, IPAddress? bindAddress) : IConnectionFactory, IConnectionListenerFactory
 {
     readonly ConcurrentDictionary<EndPoint, MemberPatience> _patience = new();
     readonly ConcurrentDictionary<IPAddress, TimeSpan> _roundTrips = new();
@@ -23,8 +23,8 @@ sealed class RaftTransport(MessageTimeouts timeouts, ClusterTiming timing, RaftT
 
     public async ValueTask<ConnectionContext> ConnectAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
-        var (socket, stream) = await _dialing.ConnectAsync(endpoint, cancellationToken);
-        return new RaftConnection(socket, new AskingStream(stream, timeouts, _patience.GetOrAdd(endpoint, _ => new MemberPatience(timeouts)), Measure(socket)));
+        var (socket, stream) = await _dialing.ConnectAsync(endpoint, waits: !elections.CanSkip(endpoint), cancellationToken);
+        return new RaftConnection(socket, new AskingStream(stream, timeouts, _patience.GetOrAdd(endpoint, _ => new MemberPatience(timeouts)), elections.Campaign, Measure(socket)));
     }
 
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
@@ -43,7 +43,7 @@ sealed class RaftTransport(MessageTimeouts timeouts, ClusterTiming timing, RaftT
         }
     }
 
-    RaftConnection Accepted(Socket socket, Stream stream) => new(socket, new AskedStream(stream, timeouts, Measure(socket)));
+    RaftConnection Accepted(Socket socket, Stream stream) => new(socket, new AskedStream(stream, timeouts, elections, Measure(socket)));
 
     Func<TimeSpan> Measure(Socket socket)
     {

@@ -107,7 +107,7 @@ abstract class WatchedStream : Stream
 /// The side that asks: what it writes after an answer begins the next request. The first request of a connection has no more time than a
 /// vote: a new leader's first entries wait for all members, and the one that hung as the leader before is among them.
 /// </summary>
-sealed class AskingStream(Stream inner, MessageTimeouts timeouts, MemberPatience patience, Func<TimeSpan> roundTrip) : WatchedStream(inner, timeouts)
+sealed class AskingStream(Stream inner, MessageTimeouts timeouts, MemberPatience patience, Campaign campaign, Func<TimeSpan> roundTrip) : WatchedStream(inner, timeouts)
 {
     byte _kind;
     long _asked;
@@ -116,24 +116,18 @@ sealed class AskingStream(Stream inner, MessageTimeouts timeouts, MemberPatience
 
     TimeSpan Limit => Timeouts.Of(_kind) switch
     {
-        _ when _kind == MessageTimeouts.RequestVote && !_new => Timeouts.SlowVote + roundTrip(), // it has answered the pre-vote, and flushes now
+        _ when _kind is MessageTimeouts.RequestVote or MessageTimeouts.PreVote && !_new => Timeouts.SlowVote + roundTrip(), // it has just responded, so it is slow at worst
         var limit when limit == Timeouts.Vote => (patience.Limit < Timeouts.SlowVote ? patience.Limit : Timeouts.SlowVote) + roundTrip(),
         var limit when limit == Timeouts.Entries && _new => patience.Limit + roundTrip(),
         var limit => limit + (roundTrip() * MessageTimeouts.RetransmitRoundTrips),
     };
 
-    /// <summary>
-    /// DotNext's election timeout is fixed, and among distant members one lost packet exceeds it. So a pre-vote is delayed: a heartbeat that
-    /// arrives meanwhile cancels the election. The delay is random, or the votes would split.
-    /// </summary>
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
-        _answered && buffer.Span is [MessageTimeouts.PreVote, ..] && roundTrip() is { Ticks: > 0 } distance
-            ? WriteLaterAsync(buffer, distance * MessageTimeouts.RetransmitRoundTrips * Random.Shared.Next(25, 100) / 100, cancellationToken)
-            : base.WriteAsync(buffer, cancellationToken);
+        _answered && buffer.Span is [MessageTimeouts.PreVote, ..] ? WriteLaterAsync(buffer, cancellationToken) : base.WriteAsync(buffer, cancellationToken);
 
-    async ValueTask WriteLaterAsync(ReadOnlyMemory<byte> buffer, TimeSpan delay, CancellationToken token)
+    async ValueTask WriteLaterAsync(ReadOnlyMemory<byte> buffer, CancellationToken token)
     {
-        await Task.Delay(delay, token);
+        await campaign.WaitAsync(roundTrip() * MessageTimeouts.RetransmitRoundTrips, token);
         await base.WriteAsync(buffer, token);
     }
 
@@ -160,7 +154,7 @@ sealed class AskingStream(Stream inner, MessageTimeouts timeouts, MemberPatience
 }
 
 /// <summary>The side that is asked: between requests it waits for as long as nobody asks.</summary>
-sealed class AskedStream(Stream inner, MessageTimeouts timeouts, Func<TimeSpan> roundTrip) : WatchedStream(inner, timeouts)
+sealed class AskedStream(Stream inner, MessageTimeouts timeouts, IElections elections, Func<TimeSpan> roundTrip) : WatchedStream(inner, timeouts)
 {
     byte _kind;
     bool _asked;
@@ -171,7 +165,10 @@ sealed class AskedStream(Stream inner, MessageTimeouts timeouts, Func<TimeSpan> 
 
     protected override void AfterRead(byte first)
     {
-        if (!_asked) (_kind, _asked) = (first, true);
+        if (_asked) return;
+        (_kind, _asked) = (first, true);
+        if (first == MessageTimeouts.PreVote) elections.Campaign.Yield();
+        if (first == MessageTimeouts.Resign) elections.LeaderResigned(); // DotNext's followers ignore this request
     }
 
     protected override TimeSpan? BeforeWrite(byte first)

@@ -59,6 +59,7 @@ public sealed class DistantMemberTests
     static AskingStream Over(Socket socket, Func<TimeSpan> roundTrip)
     {
         MessageTimeouts timeouts = new(Delay, Delay, Delay * 2, Delay * 3);
-        return new(new NetworkStream(socket, ownsSocket: true), timeouts, new(timeouts), roundTrip);
+        Campaign campaign = new(Delay, TimeSpan.Zero, Delay, TimeProvider.System, () => 0.5);
+        return new(new NetworkStream(socket, ownsSocket: true), timeouts, new(timeouts), campaign, roundTrip);
     }
 }
