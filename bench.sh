@@ -10,7 +10,8 @@ usage: ./bench.sh [NAME]     measures, prints a table and writes artifacts/bench
   runtime-races
             the attacks on orun that win only at the right moment, 10,000 tries of each (root; ORUN_RACES=10000)
   store     three members beside three of Debian's etcd: writes, linearizable reads, watches, memory   (root; ROUNDS=3)
-  failover-store  leader killed, hung, cut off: until the next acknowledged write   (root; ROUNDS=50)
+  elections the leader killed, hung or restarted, idle and beside twelve busy loops: the gap in writes, beside etcd's
+            (root; ROUNDS=20; ORCH_PROGRAMS=DIR for another build)
   failover  a host cut off, 1 -> 100 replicas, apply to first page, beside Docker Swarm   (root; ROUNDS=7; CUT_ONLY=1 for the first alone)
             and the holder of the virtual IP switched off, until the site and kubectl are back   (VIP_ONLY=1 for this alone)
   losses    a host cut off, again and again: until it is missed, and its replicas run elsewhere   (root; ROUNDS=100)
@@ -65,7 +66,7 @@ mkdir -p artifacts/bench
 runtime() { need busybox-static crun runc golang-github-containers-common util-linux; need_dotnet; ./build.sh; bench/runtime.sh; }
 races() { need busybox-static; need_dotnet; ./build.sh; bench/runtime-races.sh; }
 store() { need etcd-server iproute2 util-linux; need_dotnet; ./build.sh; bench/store.sh; }
-failover_store() { need nftables netbase iproute2 util-linux; need_dotnet; ./build.sh; bench/failover-store.sh; }
+elections() { need etcd-server iproute2 util-linux; need_dotnet; [ -n "${ORCH_PROGRAMS:-}" ] || ./build.sh; bench/elections.sh; }
 failover() { need docker.io iptables iproute2 nftables netbase curl busybox-static skopeo umoci util-linux; need_dotnet; need_test_programs; ./build.sh; bench/failover.sh; }
 recovery() { # NAME COUNT
   need iproute2 nftables netbase curl busybox-static util-linux; need_dotnet; ./build.sh
@@ -157,7 +158,7 @@ case "${1:-all}" in
   runtime) runtime ;;
   runtime-races) races ;;
   store) store ;;
-  failover-store) failover_store ;;
+  elections) elections ;;
   failover) failover ;;
   losses) losses ;;
   herd) herd ;;
@@ -185,7 +186,7 @@ case "${1:-all}" in
   chaos) shift; chaos "$@" ;;
   packing) packing ;;
   all) # each in a process of its own, which `need` may restart
-    for name in runtime store failover-store failover losses herd wan ingress images volumes service load dashboard deploy observability kubernetes creates kubelet growth pure scheduler packing; do
+    for name in runtime store elections failover losses herd wan ingress images volumes service load dashboard deploy observability kubernetes creates kubelet growth pure scheduler packing; do
       ./bench.sh "$name"
     done
     ;;

@@ -3,7 +3,7 @@ using Orchestrator.Testing.Clusters;
 
 namespace Orchestrator.Bench;
 
-/// <summary>A host is cut off from the others: how long until everything runs elsewhere. Not the leader: what losing that costs is failover-store's.</summary>
+/// <summary>A host is cut off from the others: how long until everything runs elsewhere. Not the leader: what losing that costs is elections's.</summary>
 static class Losses
 {
     const int Replicas = 6;

@@ -10,16 +10,17 @@ sealed class EtcdServers : IAsyncDisposable
 {
     const int ClientPort = 23790, PeerPort = 23800;
 
-    readonly string _directory;
+    readonly string _directory, _cluster;
+    readonly string[] _options;
     readonly Process[] _processes;
     readonly EtcdCertificate _certificate;
 
-    public EtcdServers(string directory, int count)
+    public EtcdServers(string directory, int count, params string[] options)
     {
-        _directory = directory;
+        (_directory, _options) = (directory, options);
         _certificate = new EtcdCertificate(directory + "/etcd-pki");
-        var cluster = string.Join(',', Enumerable.Range(0, count).Select(i => $"e{i}=https://127.0.0.1:{PeerPort + i}"));
-        _processes = [.. Enumerable.Range(0, count).Select(i => Start(i, cluster))];
+        _cluster = string.Join(',', Enumerable.Range(0, count).Select(i => $"e{i}=https://127.0.0.1:{PeerPort + i}"));
+        _processes = [.. Enumerable.Range(0, count).Select(Start)];
         Channels = [.. Enumerable.Range(0, count).Select(i => Connect(i))];
     }
 
@@ -28,6 +29,8 @@ sealed class EtcdServers : IAsyncDisposable
     public GrpcChannel Connect(int server) => GrpcChannel.ForAddress($"https://127.0.0.1:{ClientPort + server}", new GrpcChannelOptions
     {
         HttpHandler = new SocketsHttpHandler { EnableMultipleHttp2Connections = true, UseProxy = false, SslOptions = _certificate.ForAsking() },
+        InitialReconnectBackoff = TimeSpan.FromMilliseconds(20),
+        MaxReconnectBackoff = TimeSpan.FromMilliseconds(100),
         MaxReceiveMessageSize = 64 << 20,
     });
 
@@ -52,6 +55,16 @@ sealed class EtcdServers : IAsyncDisposable
         }
     }
 
+    public void Signal(int server, int signal) => _ = OrchdServers.SendSignal(_processes[server].Id, signal);
+
+    public Task WaitForExitAsync(int server) => _processes[server].WaitForExitAsync();
+
+    public void Restart(int server)
+    {
+        _processes[server].Dispose();
+        _processes[server] = Start(server);
+    }
+
     public long ResidentBytes(int server)
     {
         _processes[server].Refresh();
@@ -69,16 +82,16 @@ sealed class EtcdServers : IAsyncDisposable
         }
     }
 
-    Process Start(int i, string cluster)
+    Process Start(int i)
     {
         var start = new ProcessStartInfo("etcd",
         [
-            "--name", $"e{i}", "--data-dir", $"{_directory}/etcd{i}", "--initial-cluster", cluster,
+            "--name", $"e{i}", "--data-dir", $"{_directory}/etcd{i}", "--initial-cluster", _cluster,
             "--listen-client-urls", $"https://127.0.0.1:{ClientPort + i}", "--advertise-client-urls", $"https://127.0.0.1:{ClientPort + i}",
             "--listen-peer-urls", $"https://127.0.0.1:{PeerPort + i}", "--initial-advertise-peer-urls", $"https://127.0.0.1:{PeerPort + i}",
             "--client-cert-auth", "--trusted-ca-file", _certificate.Path, "--cert-file", _certificate.Path, "--key-file", _certificate.KeyPath,
             "--peer-client-cert-auth", "--peer-trusted-ca-file", _certificate.Path, "--peer-cert-file", _certificate.Path, "--peer-key-file", _certificate.KeyPath,
-            "--logger", "zap", "--log-level", "error", "--quota-backend-bytes", "8589934592",
+            "--logger", "zap", "--log-level", "error", "--quota-backend-bytes", "8589934592", .. _options,
         ])
         {
             RedirectStandardError = true,

@@ -4,14 +4,7 @@ namespace Orchestrator.Bench;
 
 /// <summary>A network namespace with an address on a bridge that it shares with the others and with this program.</summary>
 /// <param name="Namespace">Its file, for nsenter.</param>
-sealed record Host(string Address, string Namespace)
-{
-    /// <summary>Whatever is sent from or to it is lost from now on, without a word.</summary>
-    public void CutOff() => Lan.Run("nsenter", $"--net={Namespace}", "nft",
-        "table ip cut { chain in { type filter hook input priority 0; iif != lo drop; }; chain out { type filter hook output priority 0; oif != lo drop; }; }");
-
-    public void Heal() => Lan.Run("nsenter", $"--net={Namespace}", "nft", "delete table ip cut");
-}
+sealed record Host(string Address, string Namespace);
 
 /// <summary>
 /// Hosts on one bridge. This program has to run in a network namespace of its own, without a way out: the script that starts it sees to that.

@@ -8,7 +8,7 @@ using Orchestrator.Contracts.Security;
 
 namespace Orchestrator.Bench;
 
-/// <summary>Servers of orchd on this machine, each a process in a network namespace of its own where it can be cut off.</summary>
+/// <summary>Servers of orchd on this machine, each a process in a network namespace of its own.</summary>
 sealed partial class OrchdServers : IAsyncDisposable
 {
     public const int Kill = 9;
@@ -64,8 +64,6 @@ sealed partial class OrchdServers : IAsyncDisposable
     public Cluster.ClusterClient Cluster(int server) => new(Channels[server]);
 
     public Peer.PeerClient Peer(int server) => new(_peers[server]);
-
-    public Host Host(int server) => _hosts[server];
 
     string Address(int server) => _hosts[server].Address;
 
@@ -128,6 +126,8 @@ sealed partial class OrchdServers : IAsyncDisposable
         if (_processes[server] is { HasExited: false } process) _ = SendSignal(process.Id, signal);
     }
 
+    public Task WaitForExitAsync(int server) => _processes[server]?.WaitForExitAsync() ?? Task.CompletedTask;
+
     public async Task EndAsync(int server)
     {
         if (_processes[server] is not { } process) return;
@@ -179,5 +179,5 @@ sealed partial class OrchdServers : IAsyncDisposable
     }
 
     [LibraryImport("libc", EntryPoint = "kill")]
-    private static partial int SendSignal(int process, int signal);
+    internal static partial int SendSignal(int process, int signal);
 }
