@@ -16,8 +16,9 @@ sealed class MemoryGuard(ClusterStore store, OutcomeLog outcomes, TimeProvider c
     /// <summary>Until this much more is allocated, only other programs can have changed the reading.</summary>
     const long BytesPerReading = 4 << 20;
 
-    /// <summary>A compacting collection pauses the process, and of a larger heap could cost an election.</summary>
-    const long MaxCompactedBytes = 512 << 20;
+    /// <summary>A compacting collection pauses the process, for a time that grows with the heap.</summary>
+    const long MaxCompactedBytes = 512 << 20,
+        MaxCompactedFollowerBytes = 128 << 20;
 
     /// <summary>Collections take at most a tenth of the time.</summary>
     const int RestPerPause = 10;
@@ -78,9 +79,14 @@ sealed class MemoryGuard(ClusterStore store, OutcomeLog outcomes, TimeProvider c
         }
     }
 
+    /// <summary>A leader with followers never pauses: that would stall every write, and could cost an election.</summary>
+    internal static bool MayCompact(long heapBytes, bool isSoleMember, bool isLeader) =>
+        isSoleMember ? heapBytes < MaxCompactedBytes : !isLeader && heapBytes < MaxCompactedFollowerBytes;
+
     void Collect()
     {
-        var (started, compacts) = (clock.GetTimestamp(), GC.GetTotalMemory(false) < MaxCompactedBytes);
+        var started = clock.GetTimestamp();
+        var compacts = MayCompact(GC.GetTotalMemory(false), store.IsSoleMember, store.IsLeader);
         GC.Collect(
             GC.MaxGeneration,
             compacts ? GCCollectionMode.Aggressive : GCCollectionMode.Forced,

@@ -40,9 +40,11 @@ sealed class LogHistoryCalls(LogSearcher searcher, LogPurger purger)
                     )
                         throw new IOException("the server ended the search");
                     asker.SendAsync(new Frame { Data = batch.ToByteString() }, cancel).GetAwaiter().GetResult();
-                    if (GC.GetTotalMemory(forceFullCollection: false) < heap + MaxGarbageBytes)
+                    var used = GC.GetTotalMemory(forceFullCollection: false);
+                    heap = Math.Min(heap, used);
+                    if (used < heap + MaxGarbageBytes)
                         continue;
-                    GC.Collect();
+                    GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false); // Raft may share this heap
                     heap = GC.GetTotalMemory(forceFullCollection: false);
                 }
             });
