@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Orchestrator.Model.Nodes;
 using Orchestrator.Store;
 
 namespace Orchestrator.StoreHost;
@@ -7,7 +8,7 @@ namespace Orchestrator.StoreHost;
 static class ArmedFailpoint
 {
     /// <summary>Longer than any election, shorter than a client waits.</summary>
-    static readonly TimeSpan Pause = TimeSpan.FromSeconds(1.5);
+    static readonly TimeSpan Pause = ClusterTiming.Default.MaxElectionTimeout * 2;
 
     static readonly ManualResetEventSlim Never = new();
 

@@ -5,6 +5,7 @@ using Grpc.Net.Client;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -34,6 +35,9 @@ static class StoreMemberProgram
     /// <summary>The election timeout in milliseconds.</summary>
     public const string ElectionVariable = "STORE_ELECTION_TIMEOUT";
 
+    /// <summary>The members' certificate and key, as PEM. Without it they use no TLS, as those of earlier releases.</summary>
+    public const string CertificateVariable = "STORE_CERTIFICATE";
+
     /// <summary>Set for one that writes a snapshot after each interval, however large its state is beside the log.</summary>
     public const string EagerSnapshotsVariable = "STORE_EAGER_SNAPSHOTS";
 
@@ -46,8 +50,9 @@ static class StoreMemberProgram
     /// </param>
     public static async Task RunAsync(string[] args)
     {
+        var tls = Environment.GetEnvironmentVariable(CertificateVariable) is { } pem ? new MemberTls(pem) : null;
         var members = args[6..].Select(each => each.Split('=')).Select(parts => (Raft: IPEndPoint.Parse(parts[0]), Peer: parts[1]))
-            .Select(at => new StoreMember(at.Raft, new Uri($"http://{at.Raft.Address}:{at.Peer}")))
+            .Select(at => new StoreMember(at.Raft, new Uri($"{(tls is null ? "http" : "https")}://{at.Raft.Address}:{at.Peer}")))
             .ToArray();
         var self = members[int.Parse(args[1])];
         var first = int.Parse(args[5]);
@@ -58,15 +63,16 @@ static class StoreMemberProgram
             HistoryRevisions = int.Parse(args[4]),
             HistoryAge = TimeSpan.MaxValue, // commands bear any time here, and watchers are to see all of them
             PeerAt = raft => members.First(each => each.Raft.Equals(raft)).Peer,
+            Tls = tls?.Raft,
             Join = int.Parse(args[1]) >= first || Environment.GetEnvironmentVariable(JoinVariable) is not null,
         };
-        options = options.WithTiming(Environment.GetEnvironmentVariable(ElectionVariable) is { } timeout ? new() { ElectionTimeout = TimeSpan.FromMilliseconds(int.Parse(timeout)) } : ClusterTiming.Fastest);
+        options = options.WithTiming(Environment.GetEnvironmentVariable(ElectionVariable) is { } timeout ? new() { ElectionTimeout = TimeSpan.FromMilliseconds(int.Parse(timeout)) } : ClusterTiming.Default);
 
         var channels = new ConcurrentDictionary<StoreMember, Peer.PeerClient>();
         if (Environment.GetEnvironmentVariable(FailpointVariable) is { } failpoint) ArmedFailpoint.Arm(failpoint);
         if (options.Join) await ClusterStore.FetchSnapshotAsync(options, members[..first].Select(Connect), minIndex: 0, CancellationToken.None);
         await using var store = await OpenOrRebuildAsync();
-        await using var server = await ServeAsync(store, new IPEndPoint(self.Raft.Address, self.Peer.Port));
+        await using var server = await ServeAsync(store, new IPEndPoint(self.Raft.Address, self.Peer.Port), tls);
         _ = ClaimAlwaysAsync(store);
         _ = EndWhenFailedAsync(store);
         if (Environment.GetEnvironmentVariable(EagerSnapshotsVariable) is not null) _ = SnapshotAlwaysAsync(store.Log, options.SnapshotEveryEntries);
@@ -114,16 +120,23 @@ static class StoreMemberProgram
             async state => await RaftStateLog.OpenAsync(
                 options, state, NullLoggerFactory.Instance, bug => Environment.FailFast(bug.ToString()), CancellationToken.None));
 
-        // With the times of orchd.
-        Peer.PeerClient Connect(StoreMember member) => channels.GetOrAdd(
-            member, each => new Peer.PeerClient(GrpcChannel.ForAddress(each.Peer, new GrpcChannelOptions { HttpHandler = GrpcHandler.Create(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2)) })));
+        Peer.PeerClient Connect(StoreMember member) => channels.GetOrAdd(member, each =>
+        {
+            var handler = GrpcHandler.Create(options.Timing.PeerConnect, options.Timing.PeerPing);
+            if (tls is not null) handler.SslOptions = tls.Client;
+            return new Peer.PeerClient(GrpcChannel.ForAddress(each.Peer, new GrpcChannelOptions { HttpHandler = handler }));
+        });
     }
 
-    static async Task<WebApplication> ServeAsync(ClusterStore store, IPEndPoint at)
+    static async Task<WebApplication> ServeAsync(ClusterStore store, IPEndPoint at, MemberTls? tls)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
-        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(at, listen => listen.Protocols = HttpProtocols.Http2));
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(at, listen =>
+        {
+            listen.Protocols = HttpProtocols.Http2;
+            if (tls is not null) listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => new(tls.Server) });
+        }));
         builder.Services.AddGrpc();
         builder.Services.AddSingleton(store);
         var server = builder.Build();

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using Orchestrator.Store;
+using Orchestrator.StoreHost;
 using Orchestrator.Testing;
 using Orchestrator.Testing.Clusters;
 
@@ -15,7 +16,7 @@ sealed class StoreProcesses : IAsyncDisposable
     /// <summary>So small that the log goes on in a new file, and old ones go, in the middle of every fault.</summary>
     const int SegmentBytes = 64 * 1024;
 
-    /// <summary>A member that is behind gets the rest with the next heartbeat; this is a hundred of them.</summary>
+    /// <summary>A member that is behind gets the rest with the next heartbeat; this is forty of them.</summary>
     static readonly TimeSpan AgreeTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Bytes of a host's disk: what a store keeps free, and some more.</summary>
@@ -33,6 +34,12 @@ sealed class StoreProcesses : IAsyncDisposable
         var members = Enumerable.Range(0, all).Select(i => $"{At(i)}={RaftPorts[all + i]}").ToArray();
         StoreProcess[] processes = [.. Enumerable.Range(0, all).Select(i => new StoreProcess([_temp[$"member-{i}"], Text(i), Text(snapshotEvery), Text(SegmentBytes), Text(history), Text(count), .. members]))];
         for (var i = 0; i < all && lan is not null; i++) processes[i].Inside = lan.Hosts[i].Namespace.Enter();
+        if (Environment.GetEnvironmentVariable("ORCH_EARLIER_MEMBER") is null)
+        {
+            var certificate = MemberTls.CreatePem();
+            foreach (var process in processes) process.Variables[StoreMemberProgram.CertificateVariable] = certificate;
+        }
+
         All = processes[..count];
         Others = processes[count..];
 
