@@ -10,8 +10,8 @@ usage: ./bench.sh [NAME]     measures, prints a table and writes artifacts/bench
   runtime-races
             the attacks on orun that win only at the right moment, 10,000 tries of each (root; ORUN_RACES=10000)
   store     three members beside three of Debian's etcd: writes, linearizable reads, watches, memory   (root; ROUNDS=3)
-  elections the leader killed, hung or restarted, idle and beside twelve busy loops: the gap in writes, beside etcd's
-            (root; ROUNDS=20; ORCH_PROGRAMS=DIR for another build)
+  elections the leader killed, hung or restarted, idle and beside twelve busy loops: the gap in writes, beside etcd's,
+            and restarts of fenced pods   (root; ROUNDS=20; PARTS=writes,pods; ORCH_PROGRAMS=DIR for another build)
   failover  a host cut off, 1 -> 100 replicas, apply to first page, beside Docker Swarm   (root; ROUNDS=7; CUT_ONLY=1 for the first alone)
             and the holder of the virtual IP switched off, until the site and kubectl are back   (VIP_ONLY=1 for this alone)
   losses    a host cut off, again and again: until it is missed, and its replicas run elsewhere   (root; ROUNDS=100)
@@ -66,7 +66,13 @@ mkdir -p artifacts/bench
 runtime() { need busybox-static crun runc golang-github-containers-common util-linux; need_dotnet; ./build.sh; bench/runtime.sh; }
 races() { need busybox-static; need_dotnet; ./build.sh; bench/runtime-races.sh; }
 store() { need etcd-server iproute2 util-linux; need_dotnet; ./build.sh; bench/store.sh; }
-elections() { need etcd-server iproute2 util-linux; need_dotnet; [ -n "${ORCH_PROGRAMS:-}" ] || ./build.sh; bench/elections.sh; }
+elections() {
+  need etcd-server iproute2 nftables netbase curl busybox-static util-linux; need_dotnet
+  [ -n "${ORCH_PROGRAMS:-}" ] || ./build.sh
+  [[ ${PARTS:-writes} != *writes* ]] || bench/elections.sh
+  [[ ${PARTS:-pods} != *pods* ]] ||
+    dotnet run --project bench/Recovery -c Release -- fenced-pods "$PWD/artifacts/bench/elections-pods.json" "${ROUNDS:-20}"
+}
 failover() { need docker.io iptables iproute2 nftables netbase curl busybox-static skopeo umoci util-linux; need_dotnet; need_test_programs; ./build.sh; bench/failover.sh; }
 recovery() { # NAME COUNT
   need iproute2 nftables netbase curl busybox-static util-linux; need_dotnet; ./build.sh

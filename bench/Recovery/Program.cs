@@ -1,13 +1,19 @@
 using System.Globalization;
 using Orchestrator.Bench;
 
-if (args is not [("failover" or "losses" or "herd" or "wan") and var name, var file, var text] || !int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count))
+if (args is not [("failover" or "losses" or "herd" or "wan" or "fenced-pods") and var name, var file, var text] || !int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count))
 {
-    Console.Error.WriteLine("usage: failover FILE ROUNDS | losses FILE ROUNDS | herd FILE AGENTS | wan FILE MINUTES");
+    Console.Error.WriteLine("usage: failover FILE ROUNDS | losses FILE ROUNDS | herd FILE AGENTS | wan FILE MINUTES | fenced-pods FILE ROUNDS");
     return 2;
 }
 
 if (name == "wan") return await Wan.MeasureAsync(count, file) ? 0 : 1;
+
+if (name == "fenced-pods")
+{
+    Result.Write(await FencedPods.MeasureAsync(count), file);
+    return 0;
+}
 
 var cutOnly = Environment.GetEnvironmentVariable("CUT_ONLY") == "1";
 List<Result> results = name == "failover" && !cutOnly ? [.. await VipFailover.MeasureAsync(count)] : [];

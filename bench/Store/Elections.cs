@@ -151,24 +151,4 @@ static class Elections
         Action<int> Start,
         Func<int, Task> WriteAsync
     );
-
-    /// <summary>They end by themselves when this process does.</summary>
-    sealed class BusyLoops(int count) : IDisposable
-    {
-        readonly List<Process> _loops =
-        [
-            .. Enumerable
-                .Range(0, count)
-                .Select(_ => Process.Start("sh", ["-c", $"while kill -0 {Environment.ProcessId}; do :; done"])),
-        ];
-
-        public void Dispose()
-        {
-            foreach (var loop in _loops)
-            {
-                loop.Kill();
-                loop.Dispose();
-            }
-        }
-    }
 }
