@@ -18,7 +18,7 @@ sealed class SimulatedCluster(Lan lan) : IAsyncDisposable
     /// <param name="nodes">A multiple of ten.</param>
     public async Task StartAsync(int nodes)
     {
-        Server.Start(["server", "--name", Server.Name, "--advertise", Server.Address, .. TestCluster.Patient]);
+        Server.Start(["server", "--name", Server.Name, "--advertise", Server.Address]);
         await _joined.FollowAsync(Server);
         var context = Contexts.Parse(await File.ReadAllTextAsync(_joined.Config)).ByName.Values.First();
         var admin = Credential.FromPem(context.Certificate!, context.Key!, context.Roots!); // a server has written them

@@ -12,7 +12,7 @@ var directory = Directory.CreateTempSubdirectory("orch-bench-images-").FullName;
 try
 {
     Environment.SetEnvironmentVariable("XDG_CACHE_HOME", Path.Combine(directory, "cache"));
-    await using var cluster = await TestCluster.StartAsync(hosts: 1, TestCluster.Patient);
+    await using var cluster = await TestCluster.StartAsync(hosts: 1);
     var config = Path.Combine(directory, "registry.yml");
     await File.WriteAllTextAsync(
         config,

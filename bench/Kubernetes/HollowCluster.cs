@@ -59,7 +59,6 @@ sealed class HollowCluster(Machine machine, Joined joined) : IAsyncDisposable
             $"--name={host.Name}",
             $"--advertise={host.Address}",
             "--cluster-cidr=10.128.0.0/12", // the default has room for 256 nodes
-            .. TestCluster.Patient,
         ]);
         await joined.FollowAsync(host);
         await Eventually.HoldsAsync(

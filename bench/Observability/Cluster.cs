@@ -29,7 +29,7 @@ sealed class Cluster(Lan lan)
 
         string[] noLogs = seed is null ? ["--log-retention-days", "0"] : [],
             noMetrics = seed is null ? ["--metrics-retention-days", "0"] : [];
-        Server.Start(["server", .. Identity(Server), .. TestCluster.Patient, .. noMetrics]);
+        Server.Start(["server", .. Identity(Server), .. noMetrics]);
         await _joined.FollowAsync(Server);
         var token = (await OrchAsync("token create --role agent -q")).Output.Trim();
         Agent.Start(["agent", .. Identity(Agent), "--join", Server.Address, "--token", token, .. noLogs]);

@@ -41,9 +41,6 @@ public sealed class SessionPatience
     /// <summary>For the welcome, and for each word after it.</summary>
     public TimeSpan Silence => _spread + (_roundTrip * RoundTrips) + (Timing?.SessionSilence is { } least ? TimeSpan.FromSeconds(Math.Max(least.TotalSeconds, Math.Min(Most.TotalSeconds, Math.ScaleB(least.TotalSeconds, _silences - 1)))) : Most);
 
-    /// <summary>The same while a pod has a fence: a hung server may use half of the time until it falls, and a new session the rest.</summary>
-    public TimeSpan SilenceBeforeFence => Timing?.FencedSessionSilence is { } most && most < Silence ? most : Silence;
-
     /// <summary>Takes whatever a server has said.</summary>
     public void Heard(ServerMessage message)
     {

@@ -104,7 +104,7 @@ public static class HealthGates
                 && AutomaticFailover.CanMove(pod, pod.Status.MovableVolumes)
             select $"{pod.Namespace}/{pod.Name}";
         if (string.Join(", ", fenced) is [_, ..] names)
-            yield return $"these pods have automatic failover, and restart if orchd is away for 5 s longer than node-lease (8 s by default): {names}";
+            yield return $"these pods have automatic failover, and restart if orchd is away for longer than their fence lasts (30 s by default, and 8 s while a server of 0.4 is left): {names}";
     }
 
     // Not yet, if the file gives a server the role and `up` has not applied that.

@@ -43,17 +43,13 @@ public sealed class TimingRuleTests
 
     static readonly string[] MayOverride =
     [
-        "Cluster/AgentUpgradeTests.cs", // no pod may move, however long an upgrade takes
         "Cluster/DaemonOutageTests.cs", // the restart grace
-        "Cluster/LeaderLossTests.cs", // an outage that is shorter than the lease
+        "Cluster/LeaderLossTests.cs", // the restart grace
         "Cluster/NativeAgentTests.cs", // a server's key in an agent's configuration
-        "Cluster/Replication/ReplicationBenchmark.cs", // saturates the machine on purpose
-        "Cluster/Ssh/LifecycleTests.cs", // an upgrade, and a changed option
+        "Cluster/Ssh/LifecycleTests.cs", // the restart grace, as a changed option
         "Cluster/StableAddressTests.cs", // the restart grace of the virtual IP
         "Cluster/StartTests.cs", // the options' ranges
-        "Cluster/UpgradeTests.cs", // as the first
-        "Load/Scenarios/Scenario.cs", // saturates the machine on purpose
-        "Testing/Clusters/TestCluster.cs", // declares the options of benchmarks
+        "Cluster/UpgradeTests.cs", // the fence of the earlier release is shorter than a restart of an unoptimized build
     ];
 
     [Fact]
@@ -77,7 +73,7 @@ public sealed class TimingRuleTests
                 .Where(source =>
                     Regex.IsMatch(
                         source.Text,
-                        @"(?i:(?<!kube-)node[-_]lease\b|election[-_]timeout\b|restart[-_]grace\b)|\bPatient\b"
+                        @"(?i:(?<!kube-)node[-_]lease\b|election[-_]timeout\b|restart[-_]grace\b)"
                     )
                 )
                 .Select(source => source.Path["tests/".Length..])

@@ -13,7 +13,7 @@ public sealed class AgentUpgradeTests
     {
         var earlier = Environment.GetEnvironmentVariable("ORCH_EARLIER")
             ?? throw new InvalidOperationException("./test.sh --upgrade=COMMIT builds the earlier orchd");
-        await using var cluster = await TestCluster.StartWithAgentAsync(earlier, ["--node-lease", "90"]);
+        await using var cluster = await TestCluster.StartWithAgentAsync(earlier, []);
         var (server, node) = (cluster.Hosts[0], cluster.Hosts[1]);
         await cluster.OrchAsync("cordon", server.Name);
         await cluster.ApplyAsync(Given.Site("site", replicas: 1));

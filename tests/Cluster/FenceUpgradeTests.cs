@@ -26,7 +26,7 @@ public sealed class FenceUpgradeTests
         cluster.Start(host);
         await database.LoadAsync(seconds: 15);
         await host.KillAsync();
-        await database.LoadAsync(seconds: 15);
+        await database.LoadAsync(seconds: 35); // longer than a fence
 
         Assert.Equal(processes, host.FirstProcesses());
         await database.AssertNoRowLostAsync();

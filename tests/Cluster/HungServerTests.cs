@@ -8,7 +8,7 @@ namespace Orchestrator.Cluster;
 public sealed class HungServerTests
 {
     [Fact]
-    public async Task A_host_whose_daemon_hangs_loses_its_pods_and_the_others_none()
+    public async Task A_pause_of_all_daemons_costs_no_pod_and_a_hung_one_only_those_of_its_host()
     {
         await using var cluster = await TestCluster.StartAsync();
         await cluster.ApplyAsync(Given.StatefulSet("kept", replicas: 3, version: "1"));
@@ -16,9 +16,26 @@ public sealed class HungServerTests
         Assert.Equal(3, before.Select(pod => pod.Node).Distinct().Count());
         var processes = OtherProcesses(cluster);
 
+        await PauseAllAsync(cluster, TimeSpan.FromSeconds(15));
+        Assert.Equal(before, await PodView.ReadyAsync(cluster, "kept", 3));
+
         cluster.Hosts[0].Pause();
         (await cluster.TryOrchAtAsync(cluster.Hosts[1], "create", "configmap", "after-the-election")).Succeeded();
         await AssertOnlyItsPodMovesAsync(cluster, before, processes);
+    }
+
+    /// <summary>The shims run on, so no fence falls later than on a machine that is paused as a whole.</summary>
+    static async Task PauseAllAsync(TestCluster cluster, TimeSpan pause)
+    {
+        foreach (var host in cluster.Hosts)
+            host.Pause();
+        await Task.Delay(pause);
+        foreach (var host in cluster.Hosts)
+            host.Resume();
+        await cluster.HoldsAsync(
+            async () => (await cluster.TryOrchAtAsync(cluster.Hosts[1], "get", "nodes")).ExitCode == 0,
+            "a quorum"
+        );
     }
 
     static async Task AssertOnlyItsPodMovesAsync(

@@ -2,11 +2,11 @@ using static Orchestrator.Cluster.FailoverChecks;
 
 namespace Orchestrator.Cluster;
 
-/// <summary>The leader is killed while its node stays ready.</summary>
-public sealed class LeaderLossTests(LeaderLossTests.LongLease reusable) : IClassFixture<LeaderLossTests.LongLease>
+/// <summary>The leader is killed while its pods keep serving.</summary>
+public sealed class LeaderLossTests(LeaderLossTests.SlowRestart reusable) : IClassFixture<LeaderLossTests.SlowRestart>
 {
     /// <summary>The agent dies with the leader, and is back before its pods count as lost.</summary>
-    public sealed class LongLease() : ReusableCluster("--node-lease", "60");
+    public sealed class SlowRestart() : ReusableCluster("--restart-grace", "60");
 
     [Fact]
     public async Task A_command_reaches_every_living_node_at_once_while_agents_look_for_another_server()

@@ -96,7 +96,7 @@ public sealed class NetworkBlipTests
             var (victim, seconds) = cut switch
             {
                 0 => (home, random.Next(5, 10)),
-                1 => (server, random.Next(13, 21)),
+                1 => (server, random.Next(35, 39)),
                 _ => (cluster.Hosts[random.Next(cluster.Hosts.Count)], random.Next(2, 21)),
             };
             var what = $"seed {Cases.Seed}, cut {cut} of {victim.Name} for {seconds} s";

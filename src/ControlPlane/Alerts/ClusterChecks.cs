@@ -2,7 +2,7 @@ using Orchestrator.ApiServer.Nodes;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Outcomes;
 using Orchestrator.ControlPlane.Metrics;
-using Orchestrator.ControlPlane.Nodes.Silo;
+using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.Diagnosis;
 using Orchestrator.Diagnosis.Alerts;
 using Orchestrator.Diagnosis.Outcomes;
@@ -19,7 +19,7 @@ sealed class ClusterChecks(
     ServerProbes probes,
     IClusterMetrics metrics,
     ClusterOutcomes outcomes,
-    SiloHost silo,
+    NodeLeases leases,
     ControlPlaneOptions options,
     TimeProvider clock
 ) : IClusterProblems
@@ -45,7 +45,7 @@ sealed class ClusterChecks(
         var (usage, servers) = (metrics.GatherAsync(token), probes.AllAsync(token));
         return
         [
-            .. ServerChecks.StaleStatus(store.Current, await usage, silo.Uptime, clock.GetUtcNow()),
+            .. ServerChecks.StaleStatus(store.Current, await usage, leases.Uptime, clock.GetUtcNow()),
             .. ServerChecks
                 .Of(store.Current, await usage, await servers, clock.GetUtcNow())
                 .Where(each => !each.InProgress),

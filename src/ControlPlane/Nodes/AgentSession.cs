@@ -58,7 +58,6 @@ sealed partial class AgentSession(
     {
         if (!await incoming.MoveNext(token) || incoming.Current.Hello?.Node is not { } hello)
             throw RpcErrors.Invalid("the first message of a session must be a hello");
-        if (!sessions.CanRenew) throw NoLeases();
         if (hello.Name != caller.Name) throw NotYours($"node {hello.Name} is not {caller.Name}: an agent may act only for its own node");
         _knowsEncryption = incoming.Current.Hello.KnowsEncryption;
         _inventory = InventoryIn(incoming.Current.Hello.Volumes);
@@ -124,7 +123,6 @@ sealed partial class AgentSession(
 
     async Task<NodeSession> OpenAsync(Node said, bool isServer, bool starts, bool isAddressLost, CancellationToken token)
     {
-        _movableFenceSeconds = said.Status.MovableFenceSeconds;
         _registeredResources = said.Status.Allocatable.Keys;
         var state = await ReadForOpeningAsync(said.Name, token); // an older one may not know yet who had the name before
         if (Succession.Awaited(state, said.Name, MemberRecord.Of(state, said.Name)?.Follows ?? 0) is { Count: > 0 } pods)
@@ -132,7 +130,8 @@ sealed partial class AgentSession(
         await CheckMachineAsync(state, said, isAddressLost, token);
         await CheckEncryptionAsync(state, said.Name, token);
         var known = state.Find<Node>(Node.KindName, "", said.Name);
-        said = said with { Status = ExtendedResources.CarriedOver(said.Status, known?.Status) };
+        said = said with { Status = ExtendedResources.CarriedOver(said.Status, known?.Status).PromisingNoSoonerThan(known) };
+        _movableFenceSeconds = said.Status.MovableFenceSeconds;
         var unlabelled = said with { Metadata = new ObjectMeta { Name = said.Name, Uid = known?.Metadata.Uid ?? Guid.NewGuid().ToString() } };
         var (node, rejected) = NodeLabels.Apply(known is null ? unlabelled : ExpectedNodes.Arrived(known, said), said.Metadata.Labels, isServer);
         if (starts && rejected.Count > 0) LabelsRejected(said.Name, string.Join(", ", rejected));
@@ -142,13 +141,13 @@ sealed partial class AgentSession(
         if (result is Conflict or AlreadyExists or NotFound) throw RpcErrors.Unavailable($"node {said.Name} was modified while its session opened; retry");
         if (result is not Applied applied) throw RpcErrors.Of(result);
         if (store.Current.Revision < applied.Revision) throw RpcErrors.Unavailable("this server is lagging; connect to another one"); // an old list would end some and revive others
-        var opening = sessions.OpenAsync(said.Name, applied.Revision, token);
-        if (await CompletesSoonAsync(opening, token)) await opening; // else the first heartbeat tells the grain the same
+        NodeSession session = new(said.Name, applied.Revision);
+        sessions.Renew(session);
         await _outgoing.Writer.WriteAsync(new ServerMessage
         {
             Welcome = new Welcome { SessionEpoch = applied.Revision, Server = options.ServerName, LeaseSeconds = options.NodeLease.TotalSeconds },
         }, token);
-        return new NodeSession(said.Name, applied.Revision);
+        return session;
     }
 
     async Task SendAsync(IServerStreamWriter<ServerMessage> outgoing, CancellationToken token)
@@ -309,9 +308,6 @@ sealed partial class AgentSession(
             // As said above.
         }
     }
-
-    // A node that stayed here would lose its lease, and with it its pods, while another server could renew it.
-    static RpcException NoLeases() => RpcErrors.Unavailable("this server can't renew leases now; connect to another one");
 
     static RpcException NotYours(string why) => new(new Status(StatusCode.PermissionDenied, why));
 

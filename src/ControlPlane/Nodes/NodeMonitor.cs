@@ -15,21 +15,16 @@ using Orchestrator.Store;
 namespace Orchestrator.ControlPlane.Nodes;
 
 /// <summary>
-/// Asks every node's session for its lease while this server leads, and writes what changes: a node that is lost, or back. Heartbeats themselves
+/// Looks at every node's lease while this server leads, and writes what changes: a node that is lost, or back. Heartbeats themselves
 /// never reach the log.
 /// </summary>
-sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, ControlPlaneOptions options, TimeProvider clock, ILogger<NodeMonitor> log)
+sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, NodeLeases leases, ControlPlaneOptions options, TimeProvider clock, ILogger<NodeMonitor> log)
 {
-    /// <summary>How often a node is looked at whose lease is near its end: a lost node is noticed at most this much after its lease has run out.</summary>
+    /// <summary>How often a node is looked at: a lost node is noticed at most this much after its lease has run out.</summary>
     static readonly TimeSpan Period = ClusterTiming.Tick;
 
     /// <summary>Of the nodes that are not ready, so many are looked at in a round: when all are silent the servers are too busy, and asking all four times a second keeps them so.</summary>
     const int SilentInARound = 50;
-
-    /// <summary>
-    /// How long a new leader takes no node for lost: while nobody led, no session could be opened, and the nodes whose server hung are opening theirs.
-    /// </summary>
-    TimeSpan Settling => options.Timing.LeaderGrace;
 
     /// <summary>The silence after which a node's machine is knocked at.</summary>
     TimeSpan Suspicious => options.Timing.NodeOverdue;
@@ -45,29 +40,27 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
         var (began, looked) = (Now, Now);
         using var timer = new PeriodicTimer(Period, clock);
         Dictionary<string, Watched> nodes = new(StringComparer.Ordinal);
-        HashSet<string> servers = [];
-        ClusterState? known = null;
         if (store.LostLeader is { } lost && ServerInfo.All(store.Current).FirstOrDefault(server => server.Raft == $"{lost.Member}") is { } previous)
-            nodes[previous.Name] = new Watched(previous.Name) { LastRaftSign = new LastSign(Now - lost.Silent, IsFinal: true) };
+        {
+            leases.Inherit(previous.Name, lost.Silent);
+            nodes[previous.Name] = new Watched(previous.Name, options.Timing.LeaderGrace);
+        }
+
         try
         {
             do
             {
                 // This server stood still, and all leases with it: it begins like a new leader.
-                if (Now - looked > Settling) began = Now;
+                if (Now - looked > options.Timing.LeaderGrace) began = Now;
                 var state = store.Current;
-                if (!ReferenceEquals(state, known)) servers = ServerInfo.All(known = state).Select(server => server.Name).ToHashSet(StringComparer.Ordinal);
                 foreach (var (name, _) in nodes.Where(each => each.Value.Judging.IsCompleted && state.Find<Node>(Node.KindName, "", each.Key) is null)) nodes.Remove(name);
                 List<Watched> silent = [];
                 foreach (var node in state.All<Node>(Node.KindName))
                 {
-                    if (!nodes.TryGetValue(node.Name, out var watched)) nodes[node.Name] = watched = new Watched(node.Name);
+                    if (!nodes.TryGetValue(node.Name, out var watched)) nodes[node.Name] = watched = new Watched(node.Name, options.NodeLease);
                     if (!watched.Judging.IsCompleted) continue; // a session that does not answer holds up no other node
-                    watched.IsServer = servers.Contains(node.Name);
-                    var isBack = node.Status.SessionEpoch != watched.Epoch;
-                    watched.Epoch = node.Status.SessionEpoch;
-                    if (node.IsReady() ? Now >= watched.Due : isBack || watched.IsServer) Look(watched);
-                    else if (!node.IsReady()) silent.Add(watched);
+                    if (node.IsReady() || leases.Observe(node.Name) is { Expired: false }) Look(watched);
+                    else silent.Add(watched);
                 }
 
                 foreach (var watched in silent.OrderBy(each => each.Looked).Take(SilentInARound)) Look(watched);
@@ -88,7 +81,7 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
         try
         {
             var asked = Now; // a stall from here on is not witnessed
-            if (await ObserveAsync(watched, asked - began < Settling, token) is { } lease)
+            if (await ObserveAsync(watched, asked - began < watched.Grace, token) is { } lease)
             {
                 var since = watched.Lost < began ? began : watched.Lost ?? asked;
                 if (lease.Expired) lease = lease with { Witnessed = asked > since ? asked - since : TimeSpan.Zero, Overdue = _overdue.Keys.ToHashSet() };
@@ -112,27 +105,16 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
     /// <returns>Null when nothing can be concluded.</returns>
     async Task<LeaseObservation?> ObserveAsync(Watched watched, bool settling, CancellationToken token)
     {
-        var asked = Now;
         var lease = await sessions.ObserveAsync(watched.Name, token);
         var now = Now;
-        watched.Sign = LastSign.After(settling ? null : watched.Sign, lease, asked, now);
-        if (lease is { Epoch: > 0 }) watched.LastRaftSign = null;
-        else if (!settling) watched.Sign ??= watched.LastRaftSign;
         var isOverdue = lease?.Expired == true || lease?.Silent >= Suspicious;
         if (isOverdue) _overdue[watched.Name] = true;
         else _overdue.TryRemove(watched.Name, out _);
-        var suspect = isOverdue || (watched.IsServer && lease is not { Epoch: > 0 });
-        watched.Machine = suspect ? KnockAt(watched, token) : null;
+        watched.Machine = isOverdue ? KnockAt(watched, token) : null;
         if (lease is null || (settling && lease.Expired)) return null;
-        watched.Due = asked + (watched.IsServer ? UntilNextLookAtServer(lease) : Suspicious - lease.Silent);
         watched.Lost = lease.Expired ? watched.Lost ?? now : null;
-        if (watched.Sign?.IsOverdue(lease, options.NodeLease, now) == true && sessions.IsOnDeadServer(watched.Name)) lease = lease with { Expired = true };
         return lease with { IsAwaited = lease.Expired && now - (watched.Lost ?? now) < options.Timing.RestartGrace && watched.Machine is { } machine && await machine.AnswersAsync() };
     }
-
-    /// <summary>Every other round while its heartbeats are on time, and else every round.</summary>
-    TimeSpan UntilNextLookAtServer(LeaseObservation lease) =>
-        lease.Epoch > 0 && lease.Silent + Period < ClusterTiming.NodeHeartbeat && lease.Silent + Period < Suspicious ? Period * 1.5 : TimeSpan.Zero;
 
     /// <summary>At the port that was reached when the machine joined. Not at one that is lost already.</summary>
     SilentMachine? KnockAt(Watched watched, CancellationToken token)
@@ -150,9 +132,8 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
         lease = lease with { Lost = watched.Revocation?.Over(options.NodeLease, MajorityContact.Lasts, Now) ?? TimeSpan.Zero };
         if (lease is { Expired: true, Epoch: > 0 } && lease.Epoch < node.Status.SessionEpoch)
         {
-            // The node has opened another session, and its grain has not heard of it. That one's lease begins now, and is over in time if the node is gone.
-            await sessions.OpenAsync(node.Name, node.Status.SessionEpoch, token);
-            watched.Epoch = lease.Epoch; // so that it is looked at again in the next round, however many are silent: its beats wait for that
+            // The node has opened another session meanwhile. Its lease begins now.
+            await sessions.PublishAsync(new NodeSession(node.Name, node.Status.SessionEpoch), token);
             return;
         }
 
@@ -162,32 +143,21 @@ sealed partial class NodeMonitor(ClusterStore store, NodeSessions sessions, Cont
     }
 
     /// <summary>What is kept of a node from one look to the next.</summary>
-    sealed class Watched(string name)
+    sealed class Watched(string name, TimeSpan grace)
     {
         public string Name => name;
 
-        /// <summary>Its session may be lost with it: it is looked at often, so that its last sign is known.</summary>
-        public bool IsServer { get; set; }
+        /// <summary>For so long a new leader does not take it for lost: while nobody led, no session could be opened.</summary>
+        public TimeSpan Grace => grace;
 
         public Task Judging { get; set; } = Task.CompletedTask;
 
         public TimeSpan Looked { get; set; }
 
-        /// <summary>Its session in the round before.</summary>
-        public long Epoch { get; set; }
-
-        /// <summary>Before this its lease can't be near its end.</summary>
-        public TimeSpan Due { get; set; }
-
         /// <summary>Since when its lease is seen to be over.</summary>
         public TimeSpan? Lost { get; set; }
 
         public Revocation? Revocation { get; set; }
-
-        public LastSign? Sign { get; set; }
-
-        /// <summary>Of the previous leader, until a session tells of it: its lease may have been lost with it.</summary>
-        public LastSign? LastRaftSign { get; set; }
 
         public SilentMachine? Machine { get; set; }
 

@@ -1,78 +1,88 @@
+using Grpc.Core;
 using Orchestrator.ControlPlane.Nodes.Silo;
+using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
+using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Nodes;
 using Orchestrator.ServerCore;
 using Orchestrator.ServerCore.Peering;
+using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Nodes;
 
-/// <summary>The node sessions on all servers, through their grains, or those of the only server. While the silo is down nothing is concluded about any node.</summary>
-sealed class NodeSessions(ILeaseHost silo, MajorityContact majority, ControlPlaneOptions options)
+/// <summary>The sessions on all servers: the leader knows which nodes are alive, and their grains where they are.</summary>
+sealed class NodeSessions(
+    NodeLeases leases,
+    ISessionDirectory directory,
+    MajorityContact majority,
+    ClusterStore store,
+    PeerClients peers,
+    ControlPlaneOptions options
+)
 {
-    /// <summary>Whether leases can be renewed through this server.</summary>
-    public bool CanRenew => silo.Local is not null || silo.Grains is not null;
+    /// <summary>How long after its lease a node may keep its fenced pods.</summary>
+    public TimeSpan FenceDelay => IsUpgrading ? ClusterTiming.UpgradeFenceDelay : ClusterTiming.FenceDelay;
 
-    /// <summary>Whether a node's machine is that of a server, too, and the other servers have declared that one dead.</summary>
-    public bool IsOnDeadServer(string node) => silo.IsDead(node);
+    /// <summary>A server of release 0.4 is a member, which knows of heartbeats only through the grains.</summary>
+    bool IsUpgrading => !ServerFeatures.AllHave(store.Current, ServerFeatures.LeaseReports);
 
-    public async Task OpenAsync(string node, long epoch, CancellationToken token)
-    {
-        if (silo.Local is { } local) local.Open(node, epoch, options.ApiAddress.ToString());
-        else await AskAsync(node, async session =>
-        {
-            await session.Open(epoch, options.ApiAddress.ToString());
-            return true;
-        }, token);
-    }
+    public void Renew(NodeSession session) => leases.Renew(session);
 
     /// <summary>Without a recent quorum read, no heartbeat may be acknowledged.</summary>
     public Task<bool> HasQuorumAsync(CancellationToken token) => majority.StandsAsync(token);
 
-    public async Task<BeatAnswer> BeatAsync(string node, long epoch, CancellationToken token)
-    {
-        var renewed = silo.Local?.Renew(node, epoch, options.ApiAddress.ToString())
-            ?? await AskAsync(node, async session => (bool?)await session.Beat(epoch, options.ApiAddress.ToString()), token);
-        return renewed switch
-        {
-            true => BeatAnswer.Renewed,
-            false => BeatAnswer.Superseded,
-            null => BeatAnswer.Unavailable,
-        };
-    }
+    /// <summary>Tells the node's grain that its stream is here. A grain that has moved starts empty.</summary>
+    public Task PublishAsync(NodeSession session, CancellationToken token) =>
+        AskAsync(session.Node, grain => grain.Beat(session.Epoch, options.ApiAddress.ToString()), token);
 
-    /// <summary>What the node's session says of its lease; null when it can't be asked.</summary>
+    /// <summary>The API address of the server that holds the node's stream; null when that is not known.</summary>
+    public async Task<Uri?> HolderAsync(string node, CancellationToken token) =>
+        (await AskAsync(node, grain => grain.Observe(), token))?.Holder is { } holder ? new Uri(holder) : null;
+
+    /// <returns>Null when nothing can be concluded.</returns>
     public async Task<LeaseObservation?> ObserveAsync(string node, CancellationToken token)
     {
-        var lease = await LeaseOfAsync(node, token);
-        return lease is { } known ? new LeaseObservation(known.Epoch, known.Expired, Silent: known.Silent) : null;
-    }
+        if (IsUpgrading)
+        {
+            return await AskAsync(node, grain => grain.Observe(), token) is { } known
+                ? new(known.Epoch, known.Expired, Silent: known.Silent)
+                : null;
+        }
 
-    /// <summary>The API address of the server that holds the node's stream; null when nobody does, or it can't be asked.</summary>
-    public async Task<Uri?> HolderAsync(string node, CancellationToken token)
-    {
-        var lease = await LeaseOfAsync(node, token);
-        return lease?.Holder is { } holder ? new Uri(holder) : null;
+        if (store.IsLeader || store.Leader is not { } leader)
+            return leases.Observe(node);
+        try
+        {
+            var deadline = DateTime.UtcNow + options.Timing.LeaseCall;
+            var lease = await peers
+                .At(leader.Peer)
+                .LeaseAsync(new() { Node = node }, deadline: deadline, cancellationToken: token);
+            return new(lease.Epoch, lease.Expired, Silent: TimeSpan.FromMilliseconds(lease.SilentMilliseconds));
+        }
+        catch (RpcException) when (!token.IsCancellationRequested)
+        {
+            return null;
+        }
     }
-
-    Task<SessionLease?> LeaseOfAsync(string node, CancellationToken token) =>
-        silo.Local is { } local ? Task.FromResult(local.Observe(node)) : AskAsync(node, async session => (SessionLease?)await session.Observe(), token);
 
     async Task<T?> AskAsync<T>(string node, Func<INodeSession, Task<T>> ask, CancellationToken token)
+        where T : struct
     {
-        if (silo.Grains is not { } grains) return default;
+        if (directory.Grains is not { } grains)
+            return null;
         try
         {
             return await ask(grains(node)).WaitAsync(options.Timing.LeaseCall, token);
         }
-        catch (Exception failure) when (failure is TimeoutException or OrleansException or ObjectDisposedException or InvalidOperationException)
+        catch (Exception failure)
+            when (failure
+                    is TimeoutException
+                        or OrleansException
+                        or ObjectDisposedException
+                        or InvalidOperationException
+            )
         {
-            return default; // the grain is being moved, or the silo restarts; the next call finds it again
+            return null; // the grain is being moved, or the silo restarts; the next call finds it again
         }
     }
-}
-
-enum BeatAnswer
-{
-    Renewed,
-    Superseded,
-    Unavailable,
 }

@@ -1,17 +1,31 @@
 using System.Threading.Channels;
 using Grpc.Core;
+using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Metrics;
 using Orchestrator.ControlPlane.Network;
 using Orchestrator.ControlPlane.Telemetry;
+using Orchestrator.Reconcile.Nodes;
+using Orchestrator.ServerCore.Security;
 using Orchestrator.Store;
 
 namespace Orchestrator.ControlPlane.Nodes;
 
 /// <summary>What servers ask of each other: the store's part, and calls to the nodes whose sessions are held here.</summary>
-sealed class ServerPeerService(ClusterStore store, NodeCalls calls, HeardMetrics metrics, ClusterOutcomes outcomes, Followers followers, TelemetryPeers telemetry) : PeerService(store)
+sealed class ServerPeerService(ClusterStore store, NodeCalls calls, NodeLeases leases, HeardMetrics metrics, ClusterOutcomes outcomes, Followers followers, TelemetryPeers telemetry) : PeerService(store)
 {
     public override Task<AppliedReply> Applied(AppliedRequest request, ServerCallContext context) => followers.AppliedAsync(request.Revision, context.CancellationToken);
+
+    public override Task<LeasesReceived> ReportLeases(LeaseReport request, ServerCallContext context)
+    {
+        leases.Receive(context.Caller().Name, request.Heartbeats.Select(each => new LastHeartbeat(each.Node, each.Epoch, each.Number, TimeSpan.FromMilliseconds(each.AgeMilliseconds))));
+        return Task.FromResult(new LeasesReceived());
+    }
+
+    public override Task<LeaseReply> Lease(LeaseRequest request, ServerCallContext context) =>
+        leases.Observe(request.Node) is { } lease
+            ? Task.FromResult(new LeaseReply { Epoch = lease.Epoch, Expired = lease.Expired, SilentMilliseconds = (long)lease.Silent.TotalMilliseconds })
+            : throw RpcErrors.Unavailable($"this server does not know the lease of node {request.Node}");
 
     public override Task<MetricsReply> Metrics(MetricsRequest request, ServerCallContext context) => Task.FromResult(metrics.Reply());
 

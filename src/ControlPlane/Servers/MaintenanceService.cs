@@ -4,7 +4,6 @@ using Microsoft.Extensions.Logging;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
-using Orchestrator.ControlPlane.Nodes.Silo;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Registry;
@@ -18,11 +17,8 @@ namespace Orchestrator.ControlPlane.Servers;
 /// <summary>The servers themselves: how they are, who takes part, and the backup of what they hold.</summary>
 sealed partial class MaintenanceService(
     ClusterStore store, PeerClients peers, ControlPlaneOptions options, TimeProvider clock, ILogger<MaintenanceService> log,
-    BlobReplicas replicas, RegistryBackup images, Gate gate, SiloHost silo, VipMonitor? vip = null) : Maintenance.MaintenanceBase
+    BlobReplicas replicas, RegistryBackup images, Gate gate, VipMonitor? vip = null) : Maintenance.MaintenanceBase
 {
-    /// <summary>A silo starts within seconds, unless its port is taken.</summary>
-    static readonly TimeSpan SiloTimeout = TimeSpan.FromSeconds(30);
-
     public override Task<ServerStatus> Status(StatusRequest request, ServerCallContext context)
     {
         var state = store.Current;
@@ -78,8 +74,6 @@ sealed partial class MaintenanceService(
     {
         var info = Named(await store.ReadAsync(context.CancellationToken), request.Name);
         if (info.Votes(store)) throw Refused($"server {info.Name} is already a voter");
-        await silo.Shared.WaitAsync(SiloTimeout, clock, context.CancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!silo.Shared.IsCompleted) throw RpcErrors.Unavailable($"server {options.ServerName} does not listen on its sessions port yet; see its log");
         await ChangeAsync(info, add: true, context.CancellationToken);
         Promoted(info.Name, info.Raft);
         return Members(store.Current);

@@ -84,6 +84,9 @@ public static class ServerFeatures
     /// <summary>Limits credentials to previews, and serves previews with their application's wildcard certificate.</summary>
     public const string PreviewAccess = "preview-access";
 
+    /// <summary>Reports the leases of its own streams to the leader, and waits for the whole fence of a removed node.</summary>
+    public const string LeaseReports = "lease-reports";
+
     public static IReadOnlyList<string> Own { get; } =
     [
         ConfigDigests,
@@ -108,6 +111,7 @@ public static class ServerFeatures
         Ownership,
         MaintenanceMode,
         PreviewAccess,
+        LeaseReports,
     ];
 
     // Every write asks, and the records seldom change.

@@ -85,8 +85,14 @@ public sealed record ClusterTiming
 
     public TimeSpan SiloTableRefresh => SiloProbe * 5;
 
-    /// <summary>For a lease's grain. Well below the lease, so a hung server costs a heartbeat and not the node.</summary>
+    /// <summary>For a node's grain, and for a report of leases to the leader.</summary>
     public TimeSpan LeaseCall => NodeStall;
+
+    /// <summary>How often a server reports its leases to the leader.</summary>
+    public static TimeSpan LeaseReport => Tick;
+
+    /// <summary>The age at which a report no longer shows that a node is silent: the server itself may hang.</summary>
+    public static TimeSpan LeaseReportValidity => LeaseReport * 2;
 
     // Nodes
 
@@ -98,8 +104,8 @@ public sealed record ClusterTiming
     /// <summary>How far that grows while all servers are slow; also the wait for an agent's first welcome.</summary>
     public static TimeSpan MaxSessionSilence => Seconds(10);
 
-    /// <summary>How far it grows on a node with a fenced pod, which needs a new session before the fence falls.</summary>
-    public TimeSpan FencedSessionSilence => (NodeLease + FenceDelay) / 2;
+    /// <summary>How long an agent prefers other servers to one that has failed it.</summary>
+    public static TimeSpan ServerAvoidance => MaxSessionSilence;
 
     /// <summary>The first pause before an agent or an ingress tries the next server.</summary>
     public static TimeSpan Reconnect => Milliseconds(200);
@@ -122,13 +128,13 @@ public sealed record ClusterTiming
     /// <summary>The silence after which that probe starts, so that it has ended when the lease does.</summary>
     public TimeSpan NodeOverdue => NodeLease - MachineProbe - Tick;
 
-    /// <summary>How long a new leader declares no node lost: no session could be opened without a leader.</summary>
+    /// <summary>How long a new leader waits to hear of its predecessor's node. Other nodes get a whole lease.</summary>
     public TimeSpan LeaderGrace => NodeLease / 2;
 
-    /// <summary>For agents to reconnect to a cluster's only server after its start, before their leases begin.</summary>
+    /// <summary>For agents to reconnect after a server's start, before their leases begin.</summary>
     public static TimeSpan StartGrace => Stall * 5;
 
-    /// <summary>How long a call waits for a node whose agent or lease is moving to another server.</summary>
+    /// <summary>How long a call waits for a node whose agent or grain is moving to another server.</summary>
     public TimeSpan SessionMove => Max(ServerStall, NodeStall) * 8;
 
     // The fence. Agents, servers and leaders of different releases each count a part of it.
@@ -136,8 +142,14 @@ public sealed record ClusterTiming
     /// <summary>How long after starting a quorum read a server may acknowledge heartbeats.</summary>
     public static TimeSpan QuorumValidity => Seconds(1.5);
 
-    /// <summary>From the end of the lease to a fenced pod's stop signal. An agent can restart in this time.</summary>
-    public static TimeSpan FenceDelay => Seconds(5);
+    /// <summary>
+    /// From the end of the lease to a fenced pod's stop signal. It outlasts two elections at the longest timeout, or
+    /// one after a pause of all machines for 15 s.
+    /// </summary>
+    public static TimeSpan FenceDelay => Seconds(27);
+
+    /// <summary>The same while a server of release 0.4 is a member, which waits no longer for a removed node.</summary>
+    public static TimeSpan UpgradeFenceDelay => Seconds(5);
 
     /// <summary>From that signal to SIGKILL, at most.</summary>
     public static TimeSpan FenceStopGrace => Seconds(3);

@@ -33,6 +33,7 @@ sealed partial class ControlPlaneSession(
     const int MessageBytes = 64 * 1024 * 1024;
 
     readonly SessionPatience _patience = new();
+    readonly ServerChoice _choice = new(time);
     readonly WatermarkFile _watermark = new(Path.Combine(options.DataDirectory, "watermark"), log);
     bool _welcomed, _addressLost;
 
@@ -53,7 +54,7 @@ sealed partial class ControlPlaneSession(
         for (var turn = 0; !cancel.IsCancellationRequested; turn++)
         {
             Uri[] servers = [.. options.Servers.Union(_welcomed ? [] : options.JoinAddresses)]; // they come and go
-            var server = servers[turn % servers.Length];
+            var server = _choice.Next(servers);
             try
             {
                 while (true) await OneAsync(server, turn / servers.Length, cancel); // it returns only to register another fence promise, or a lost address
@@ -62,13 +63,15 @@ sealed partial class ControlPlaneSession(
             {
                 return;
             }
-            catch (Exception e) when (e is OperationCanceledException or RpcException { StatusCode: StatusCode.Cancelled })
+            catch (Exception e) when (e is OperationCanceledException or RpcException { StatusCode: StatusCode.Cancelled } or WelcomeTimeoutException)
             {
                 LogSessionEnded(log, server, cancel.IsCancellationRequested ? "this agent is stopping" : "the server did not respond in time");
+                _choice.Failed(server, wasBusy: e is WelcomeTimeoutException);
                 _patience.RanOut();
             }
             catch (Exception e)
             {
+                _choice.Failed(server, wasBusy: false);
                 LogSessionEnded(log, server, e.Reason());
                 if (e is RpcException { StatusCode: StatusCode.AlreadyExists }) pods.Rejected();
             }
@@ -94,8 +97,7 @@ sealed partial class ControlPlaneSession(
         hello.Watermark = _watermark.Latest;
         hello.AddressLost = _addressLost = MachineFacts.HasLostAddress(options);
         await call.RequestStream.WriteAsync(new AgentMessage { Hello = hello }, ending.Token);
-        if (!await call.ResponseStream.MoveNext(ending.Token) || call.ResponseStream.Current.Welcome is not { } welcome)
-            throw new IOException("the server did not accept this node");
+        var welcome = await WelcomeAsync(call.ResponseStream, silence, ending.Token);
         _welcomed = true;
         _patience.Heard(call.ResponseStream.Current);
         LogWelcome(log, welcome.Server, welcome.SessionEpoch);
@@ -118,6 +120,18 @@ sealed partial class ControlPlaneSession(
             await ending.CancelAsync();
             withdrawals.Use(Client = null);
             await Task.WhenAll(sending, following, cancel.IsCancellationRequested ? _watermark.Saved : Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    static async Task<Welcome> WelcomeAsync(IAsyncStreamReader<ServerMessage> stream, SilenceTimer silence, CancellationToken cancel)
+    {
+        try
+        {
+            return await stream.MoveNext(cancel) && stream.Current.Welcome is { } welcome ? welcome : throw new IOException("the server did not accept this node");
+        }
+        catch (Exception e) when (e is OperationCanceledException or RpcException { StatusCode: StatusCode.Cancelled } && silence.Expired.IsCancellationRequested)
+        {
+            throw new WelcomeTimeoutException();
         }
     }
 
@@ -184,7 +198,7 @@ sealed partial class ControlPlaneSession(
         _carryingOut = AfterAsync(_carryingOut);
         while (true)
         {
-            silence.Restart(fences.IsAnyArmed ? _patience.SilenceBeforeFence : _patience.Silence);
+            silence.Restart(_patience.Silence);
             if (!await stream.MoveNext(session))
                 throw new IOException("the server ended the session");
             if (_carryingOut.IsFaulted) await _carryingOut;
@@ -202,7 +216,7 @@ sealed partial class ControlPlaneSession(
                     answer(message.Call);
                     break;
                 case ServerMessage.MessageOneofCase.Beat:
-                    lease.Renewed(message.Beat.Sequence, leaseLength);
+                    lease.Renewed(message.Beat.Sequence, leaseLength, TimeSpan.FromSeconds(message.Beat.FenceDelaySeconds));
                     fences.LeaseRenewed(agent);
                     options.Outcomes.RequestedRound = message.Beat.TestRound;
                     if (message.Beat.Sequence > _beforeShutdown) pods.ShutdownHeartbeats++;
@@ -303,6 +317,9 @@ sealed partial class ControlPlaneSession(
         options.ConfigureConnections?.Invoke(handler);
         return new ServerConnection(GrpcChannel.ForAddress(server, new GrpcChannelOptions { HttpHandler = handler, DisposeHttpClient = true, MaxReceiveMessageSize = MessageBytes }));
     }
+
+    /// <summary>The server took the hello, and is probably waiting for a leader.</summary>
+    sealed class WelcomeTimeoutException : TimeoutException;
 
     [LoggerMessage(130, LogLevel.Information, "session {Epoch} with server {Server}")]
     private static partial void LogWelcome(ILogger log, string server, long epoch);

@@ -9,15 +9,10 @@ namespace Orchestrator.NodeAgent.Uplink;
 /// </summary>
 sealed class NodeLease(TimeProvider time)
 {
-    /// <summary>
-    /// How much longer than the lease a pod that must run at most once may go on: an agent that is restarted or upgraded within this time finds it running.
-    /// </summary>
-    public static readonly TimeSpan Patience = ClusterTiming.FenceDelay;
-
     /// <summary>The most time between the stop signal of a fence and its SIGKILL. Every failover of a StatefulSet waits for it.</summary>
     public static readonly TimeSpan StopGrace = ClusterTiming.FenceStopGrace;
 
-    /// <summary>How long after the end of the lease such a pod has surely ended: its patience, its grace, the kill, and clocks that run a little apart.</summary>
+    /// <summary>How long after the end of the lease such a pod has surely ended: its delay, its grace, the kill, and clocks that run a little apart.</summary>
     public static readonly TimeSpan Fence = ClusterTiming.Fence;
 
     // Those without an answer are forgotten with their session.
@@ -26,10 +21,10 @@ sealed class NodeLease(TimeProvider time)
     Renewal? _last;
 
     /// <summary>What is left of it; zero as long as no beat was answered.</summary>
-    public TimeSpan Remaining => Left(TimeSpan.Zero);
+    public TimeSpan Remaining => Left(static last => last.Length);
 
     /// <summary>How long a pod that must run at most once may go on from now: what is counted is when the last beat that was answered was sent, however late its answer was read.</summary>
-    public TimeSpan UntilFence => Left(Patience);
+    public TimeSpan UntilFence => Left(static last => last.Length + last.FenceDelay);
 
     /// <summary>A session begins, whose beats are numbered anew.</summary>
     public void Begin() => _sent.Clear();
@@ -39,13 +34,15 @@ sealed class NodeLease(TimeProvider time)
 
     /// <summary>A beat was answered.</summary>
     /// <param name="length">The lease that the server gives.</param>
-    public void Renewed(long sequence, TimeSpan length)
+    /// <param name="fenceDelay">What it grants beyond that, of which no more is used than the node has promised.</param>
+    public void Renewed(long sequence, TimeSpan length, TimeSpan fenceDelay)
     {
-        if (_sent.TryRemove(sequence, out var at)) Volatile.Write(ref _last, new Renewal(at, length));
+        var delay = Math.Clamp(fenceDelay.Ticks, ClusterTiming.UpgradeFenceDelay.Ticks, ClusterTiming.FenceDelay.Ticks);
+        if (_sent.TryRemove(sequence, out var at)) Volatile.Write(ref _last, new Renewal(at, length, new TimeSpan(delay)));
     }
 
-    TimeSpan Left(TimeSpan more) =>
-        Volatile.Read(ref _last) is { } last && last.Length + more - time.GetElapsedTime(last.At) is { Ticks: > 0 } left ? left : TimeSpan.Zero;
+    TimeSpan Left(Func<Renewal, TimeSpan> length) =>
+        Volatile.Read(ref _last) is { } last && length(last) - time.GetElapsedTime(last.At) is { Ticks: > 0 } left ? left : TimeSpan.Zero;
 
-    sealed record Renewal(long At, TimeSpan Length);
+    sealed record Renewal(long At, TimeSpan Length, TimeSpan FenceDelay);
 }

@@ -66,6 +66,16 @@ public static class Fencing
             MovableFenceSeconds = promise == FencePromise.Movable ? seconds : null,
         };
 
+    /// <summary>After a rollback of the agent, its shims still have the longer fences of its predecessor.</summary>
+    public static NodeStatus PromisingNoSoonerThan(this NodeStatus status, Node? known) =>
+        known is not null && SecondsOf(known) is { } seconds
+            ? status with
+            {
+                FenceSeconds = status.FenceSeconds < seconds ? seconds : status.FenceSeconds,
+                MovableFenceSeconds = status.MovableFenceSeconds < seconds ? seconds : status.MovableFenceSeconds,
+            }
+            : status;
+
     /// <summary>How long after the end of its lease a node has stopped the pods that can move; null for never.</summary>
     public static int? SecondsOf(Node node) => node.Status.FenceSeconds ?? node.Status.MovableFenceSeconds;
 

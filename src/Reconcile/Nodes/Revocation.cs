@@ -3,8 +3,8 @@ using Orchestrator.Model.Nodes;
 namespace Orchestrator.Reconcile.Nodes;
 
 /// <summary>
-/// Since when the leader knows that the log has a node as silent, after which no server answers its beats. The fence is counted from this and not from the node's session:
-/// of that there may be two for a while, and the leader asks only one.
+/// Since when the leader knows that the log has a node as silent, after which no server answers its beats. The fence is counted from this and not from the node's lease:
+/// a server may have acknowledged a heartbeat that it has not reported.
 /// </summary>
 /// <param name="Since">By a monotonic clock.</param>
 public sealed record Revocation(TimeSpan Since)

@@ -30,7 +30,7 @@ public sealed partial class ReplicationBenchmark
     public async Task Memory_throughput_lag_and_promotion_of_a_replicated_PostgreSQL_are_measured()
     {
         var scale = int.Parse(Scale!, CultureInfo.InvariantCulture);
-        await using var cluster = await TestCluster.StartApartAsync(agents: 4, TestCluster.Patient);
+        await using var cluster = await TestCluster.StartApartAsync(agents: 4, []);
         var (primary, standby, single, empty) = (
             cluster.Hosts[1],
             cluster.Hosts[2],

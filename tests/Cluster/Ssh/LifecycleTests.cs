@@ -45,12 +45,12 @@ public sealed class LifecycleTests(ITestOutputHelper output)
 
     async Task UpAsync(string packages)
     {
-        await WriteFileAsync(_lan.Hosts, "node-leas: 90");
+        await WriteFileAsync(_lan.Hosts, "restart-grac: 90");
         Assert.Matches("s1 +root@s1 +create the cluster", await RunAsync(0, "up", "--packages", packages, "--dry-run"));
         Assert.Matches("add --yes", await RunAsync(1, "up", "--packages", packages));
         await _machines.OnEachAsync("test ! -e /etc/orchd");
         Assert.Matches(
-            "cluster.yaml:2: unknown setting node-leas",
+            "cluster.yaml:2: unknown setting restart-grac",
             await RunAsync(1, "up", "--packages", packages, "--yes")
         );
 
@@ -190,7 +190,7 @@ public sealed class LifecycleTests(ITestOutputHelper output)
             }),
         ]);
 
-    Task WriteFileAsync(IEnumerable<LanHost> hosts, string option = "node-lease: 90") =>
+    Task WriteFileAsync(IEnumerable<LanHost> hosts, string option = "restart-grace: 90") =>
         File.WriteAllLinesAsync(
             _machines.PathOf("cluster.yaml"),
             [

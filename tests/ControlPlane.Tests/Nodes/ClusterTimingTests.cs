@@ -12,46 +12,63 @@ public sealed class ClusterTimingTests
     /// <summary>Two clocks that NTP slews apart at its limit of 500 ppm each.</summary>
     const double Drift = 1.001;
 
-    static readonly Release[] Releases =
-    [
-        new(
-            Default.NodeLease,
-            QuorumValidity,
-            FenceDelay + FenceStopGrace,
-            Seconds((int)Fence.TotalSeconds),
-            RemovalFence
-        ),
-        new(Seconds(3), Seconds(1.5), Seconds(5 + 3), Seconds(10), Seconds(12)), // 0.3
-    ];
+    static readonly Release Current = new(
+        QuorumValidity,
+        FenceDelay,
+        FenceStopGrace,
+        Seconds((int)Fence.TotalSeconds),
+        RemovalFence
+    );
+
+    static readonly Release Previous = new(Seconds(1.5), Seconds(5), Seconds(3), Seconds(10), Seconds(12));
 
     [Fact]
     public void A_fenced_pod_is_killed_before_it_is_replaced_in_any_mix_of_releases()
     {
+        Release[] releases = [Current, Previous];
         var mixes =
-            from agent in Releases
-            from server in Releases
-            from leader in Releases
-            from lease in Settings().Select(each => (TimeSpan?)each.NodeLease).Append(null) // null: each has its default
-            select (agent, server, leader, given: lease ?? server.Lease, counted: lease ?? leader.Lease);
+            from agent in releases
+            from server in releases
+            from leader in releases
+            from lease in Settings().Select(each => each.NodeLease)
+            select (agent, server, leader, lease);
         Assert.All(mixes, mix =>
         {
+            var isUpgrading = mix.agent == Current && (mix.server == Previous || mix.leader == Previous);
+            var delay = isUpgrading ? UpgradeFenceDelay : mix.agent.Delay;
+
             // The log has the node as silent from time zero. A server acknowledges a heartbeat as late as it may.
-            var killed = mix.server.QuorumValidity + mix.given + mix.agent.UntilKill;
+            var killed = mix.server.QuorumValidity + mix.lease + delay + mix.agent.StopGrace;
 
             // Beyond a quarter of an hour, the worst drift would use up the margin.
-            var ended = (killed * (mix.given.TotalMinutes <= 15 ? Drift : 1)) + Stall;
-            var waited = new Revocation(TimeSpan.Zero).Over(mix.counted, mix.leader.QuorumValidity, ended);
+            var ended = (killed * (mix.lease.TotalMinutes <= 15 ? Drift : 1)) + Stall;
+            var waited = new Revocation(TimeSpan.Zero).Over(mix.lease, mix.leader.QuorumValidity, ended);
             Assert.True(waited < mix.agent.Promise);
-            Assert.True(ended < mix.counted + mix.leader.AfterRemoval);
+            Assert.True(ended < mix.lease + mix.leader.AfterRemoval);
         });
     }
 
     [Fact]
-    public void By_default_the_loss_of_the_leader_fences_no_pod_of_another_node() =>
-        Assert.True(
-            NodeHeartbeat + Election(Default) + (Default.SiloProbe * (SiloMissedProbes + 1)) + NodeHeartbeat
-                < Default.NodeLease + FenceDelay
-        );
+    public void No_setting_lets_two_elections_or_one_after_a_pause_of_15_seconds_outlast_the_fence() =>
+        Assert.All(Settings(), timing =>
+        {
+            // The last heartbeat before the outage, then one try at the hung server and a new session at another.
+            var around = NodeHeartbeat + timing.NodeConnect + NodeHeartbeat + Tick;
+            var untilFence = timing.NodeLease + FenceDelay;
+            Assert.True((Election(timing) * 2) + around < untilFence);
+            Assert.True(Seconds(15) + Election(timing) + around < untilFence);
+        });
+
+    [Fact]
+    public void A_hung_server_is_left_in_time_to_keep_a_fenced_pod_however_slow_earlier_servers_were() =>
+        Assert.All(Settings(), timing =>
+        {
+            SessionPatience agent = new();
+            agent.Heard(new() { Welcome = new() { LeaseSeconds = timing.NodeLease.TotalSeconds } });
+            agent.Heard(new() { Peers = new() { Nodes = { Enumerable.Repeat(new PeerNode(), 100) } } });
+            for (var slowServers = 0; slowServers < 6; slowServers++, agent.RanOut())
+                Assert.True(agent.Silence * 2 < timing.NodeLease + FenceDelay);
+        });
 
     [Fact]
     public void Raft_can_keep_and_elect_a_leader() => Assert.All(Settings(), timing =>
@@ -88,7 +105,7 @@ public sealed class ClusterTimingTests
                 Assert.True(timing.RaftHeartbeat + timing.ServerStall < timing.ElectionTimeout);
                 Assert.True(Stall < timing.PeerCall && Stall < timing.PeerPing && Stall < timing.RoutePing);
                 Assert.True(Stall < timing.SiloProbe * (SiloMissedProbes - 0.5)); // the last is indirect, and gets half
-                Assert.True(NodeHeartbeat + timing.NodeStall + Reconnect < timing.NodeLease);
+                Assert.True(NodeHeartbeat + timing.NodeStall + LeaseReportValidity < timing.NodeLease);
                 Assert.True(timing.SessionSilence + Reconnect + timing.NodeConnect < timing.NodeLease);
                 Assert.True(ClusterTiming.VipHeartbeat + Stall < timing.VipTimeout);
                 Assert.True(VipReport + Stall < VipReportValidity);
@@ -155,9 +172,9 @@ public sealed class ClusterTimingTests
     }
 
     sealed record Release(
-        TimeSpan Lease,
         TimeSpan QuorumValidity,
-        TimeSpan UntilKill,
+        TimeSpan Delay,
+        TimeSpan StopGrace,
         TimeSpan Promise,
         TimeSpan AfterRemoval
     );

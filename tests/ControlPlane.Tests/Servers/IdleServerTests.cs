@@ -1,5 +1,4 @@
 using System.Net;
-using Microsoft.Extensions.Hosting.Internal;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Orchestrator.Contracts.Security;
@@ -8,6 +7,7 @@ using Orchestrator.ControlPlane.Nodes.Silo;
 using Orchestrator.ControlPlane.Servers;
 using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
 using Orchestrator.ServerCore;
@@ -39,63 +39,64 @@ public sealed class IdleServerTests : IDisposable
     public void Dispose() => _temp.Dispose();
 
     [Fact]
-    public async Task Leases_move_to_a_silo_when_a_second_server_is_added()
+    public async Task A_silo_starts_when_a_second_server_is_added()
     {
         await using var store = await ScriptedLog.OpenStoreAsync();
         var logs = NullLoggerFactory.Instance;
-        ApplicationLifetime life = new(NullLogger<ApplicationLifetime>.Instance);
-        using SiloHost silo = new(
-            new(Ports.Free(1)[0]),
-            new(_files, logs),
-            store,
-            Options,
-            TimeProvider.System,
-            life,
-            logs
-        );
-        NodeSessions sessions = new(silo, new(store, new FakeTimeProvider()), Options);
+        using SiloHost silo = new(new(Ports.Free(1)[0]), new(_files, logs), store, Options, TimeProvider.System, logs);
         await silo.StartAsync(default);
-        Assert.False(sessions.CanRenew);
-        life.NotifyStarted();
-        await Eventually.HoldsAsync(() => sessions.CanRenew, "local leases");
-        await sessions.OpenAsync("n1", 7, default);
-        Assert.Equal(BeatAnswer.Renewed, await sessions.BeatAsync("n1", 7, default));
-        Assert.Equal(BeatAnswer.Superseded, await sessions.BeatAsync("n1", 6, default));
-        Assert.False(silo.Shared.IsCompleted);
+        await WriteAsync(
+            store,
+            new Create(new ServerInfo("s1", "127.0.0.1:1", $"{Options.ApiAddress}", "").ToRecord())
+        );
+        Assert.Null(silo.Grains);
 
         await WriteAsync(store, new Create(Second.ToRecord()));
 
-        await silo.Shared.WaitAsync(TimeSpan.FromMinutes(5));
-        Assert.Null(silo.Local);
-        var lease = await Eventually.GetAsync(() => sessions.ObserveAsync("n1", default), "the grain");
-        Assert.Equal((7, false), (lease.Epoch, lease.Expired));
+        var grain = (await Eventually.GetAsync(() => silo.Grains, "the silo"))("n1");
+        Assert.True(await grain.Beat(7, "here"));
+        Assert.False(await grain.Beat(6, "there"));
+        Assert.Equal("here", (await grain.Observe()).Holder);
         await silo.StopAsync(default);
     }
 
     [Fact]
-    public void Local_leases_expire_and_nodes_get_time_to_reconnect_after_a_start()
+    public async Task Leases_expire_and_nodes_get_time_to_reconnect_after_a_start()
     {
+        await using var store = await ScriptedLog.OpenStoreAsync();
+        foreach (var name in (string[])["heard", "silent"])
+            await WriteAsync(
+                store,
+                new OpenSession(
+                    new Node
+                    {
+                        Metadata = new() { Name = name, Uid = name },
+                    }
+                )
+            );
         FakeTimeProvider clock = new();
-        var length = TimeSpan.FromSeconds(3);
+        var length = ClusterTiming.Default.NodeLease;
         var step = TimeSpan.FromMilliseconds(50);
-        using LocalLeases leases = new(length, clock);
-        leases.Open("heard", 7, "here");
+        using WakingTime time = new(clock);
+        NodeLeases leases = new(store, Options with { NodeLease = length }, time);
+        leases.Opened();
+        leases.Renew(new("heard", store.Current.Revision));
         Run(length);
         Assert.False(leases.Observe("heard")?.Expired);
         Run(step);
         Assert.True(leases.Observe("heard")?.Expired);
         Assert.Null(leases.Observe("silent"));
 
-        Run(LocalLeases.StartGrace);
+        Run(ClusterTiming.StartGrace);
         Assert.False(leases.Observe("silent")?.Expired);
         clock.Advance(TimeSpan.FromMinutes(5)); // a stall of the server
         Assert.False(leases.Observe("silent")?.Expired);
         Run(length);
         Assert.True(leases.Observe("silent")?.Expired);
 
-        void Run(TimeSpan time)
+        void Run(TimeSpan left)
         {
-            for (; time > TimeSpan.Zero; time -= step)
+            for (; left > TimeSpan.Zero; left -= step)
                 clock.Advance(step);
         }
     }

@@ -18,8 +18,8 @@ public abstract class Scenario
 
     public abstract Threshold Threshold { get; }
 
-    /// <summary>For every orchd. The hosts share the processors of one machine with each other and the load: there, also a living one may be silent for the three seconds of an ordinary lease.</summary>
-    public virtual IReadOnlyList<string> Options => ["--node-lease", "10"];
+    /// <summary>For every orchd.</summary>
+    public virtual IReadOnlyList<string> Options => [];
 
     /// <summary>Puts into the cluster what the steps need. Removed with the cluster.</summary>
     public virtual Task PrepareAsync(LoadedCluster cluster, CancellationToken token) => Task.CompletedTask;

@@ -64,6 +64,9 @@ sealed class ControlPlane : Nodes.NodesBase, IAsyncDisposable
     /// <summary>False renews no leases.</summary>
     public bool AnswersBeats { get; set; } = true;
 
+    /// <summary>Zero, as from release 0.4, grants the short one.</summary>
+    public TimeSpan FenceDelay { get; set; } = Model.Nodes.ClusterTiming.FenceDelay;
+
     /// <summary>False can't say whether anybody sends to a pod.</summary>
     public bool KnowsWithdrawals { get; set; } = true;
 
@@ -221,7 +224,7 @@ sealed class ControlPlane : Nodes.NodesBase, IAsyncDisposable
         }
 
         if (message.Beat is { } beat && AnswersBeats)
-            outgoing.Writer.TryWrite(new ServerMessage { Beat = beat });
+            outgoing.Writer.TryWrite(new ServerMessage { Beat = new(beat) { FenceDelaySeconds = FenceDelay.TotalSeconds } });
         if (message.Report is not { } report)
             return;
         foreach (var pod in report.Pods)

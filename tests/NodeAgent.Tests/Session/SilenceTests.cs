@@ -1,5 +1,4 @@
 using Orchestrator.Contracts;
-using Orchestrator.Model.Nodes;
 
 namespace Orchestrator.NodeAgent.Tests.Session;
 
@@ -48,19 +47,6 @@ public sealed class SilenceTests
         Assert.Equal(10, patience.Silence.TotalSeconds);
         for (var beat = 0; beat < 10; beat++) patience.Heard(new ServerMessage { Beat = new Beat() });
         Assert.Equal(1.5, patience.Silence.TotalSeconds);
-    }
-
-    [Theory]
-    [InlineData(2, 3)]
-    [InlineData(3, 3)]
-    [InlineData(3, 1000)]
-    [InlineData(30, 3)]
-    public void A_hung_server_is_left_in_time_to_keep_a_fenced_pod_however_slow_earlier_servers_were(int leaseSeconds, int nodes)
-    {
-        var patience = Welcomed(leaseSeconds, nodes);
-        var untilFence = TimeSpan.FromSeconds(leaseSeconds) + ClusterTiming.FenceDelay;
-        for (var slowServers = 0; slowServers < 6; slowServers++, patience.RanOut())
-            Assert.InRange(patience.SilenceBeforeFence, patience.Timing!.SessionSilence, untilFence / 2);
     }
 
     [Fact]

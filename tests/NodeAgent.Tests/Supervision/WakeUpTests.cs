@@ -124,7 +124,7 @@ public sealed class WakeUpTests : IDisposable
         for (var beat = 1; beat <= 2; beat++)
         {
             lease.Sending(beat);
-            lease.Renewed(beat, TimeSpan.FromHours(1));
+            lease.Renewed(beat, TimeSpan.FromHours(1), TimeSpan.Zero);
             await AnnouncedAsync(true);
             leaseTime.Advance(TimeSpan.FromHours(1));
             await AnnouncedAsync(false);

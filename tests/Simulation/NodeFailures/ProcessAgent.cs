@@ -13,7 +13,7 @@ sealed class ProcessAgent(SmallCluster cluster, string node, bool waitsForPredec
 {
     const int StopSeconds = 8;
 
-    /// <summary>From the last acknowledged heartbeat: the lease, the time for a restart, and that until SIGKILL.</summary>
+    /// <summary>From the last acknowledged heartbeat: the lease, the shortest fence delay, and the time until SIGKILL.</summary>
     const int FenceSeconds = 3 + 5 + 3;
 
     readonly Dictionary<Pod, DateTimeOffset> _stopping = new(ReferenceEqualityComparer.Instance);

@@ -5,9 +5,6 @@ namespace Orchestrator.Testing.Clusters;
 /// <summary>A cluster of real processes: on each host of a network an orchd that is server, agent and ingress.</summary>
 public sealed class TestCluster : IAsyncDisposable
 {
-    /// <summary>For benchmarks that saturate the machine. Tests use the default timing.</summary>
-    public static readonly IReadOnlyList<string> Patient = ["--node-lease", "20"];
-
     readonly Lan _lan;
     readonly IReadOnlyList<string> _options;
     readonly Joined _joined;

@@ -1,8 +1,8 @@
 namespace Orchestrator.ControlPlane.Nodes.Silo;
 
 /// <summary>
-/// The session of one node, in memory on one of the servers: the lease that beats renew and the server that holds the agent's stream. It keeps no
-/// truth: when it is lost, the next call makes a new one, whose lease starts whole.
+/// Which server holds the stream of a node's agent, in memory on one of the servers. When it is lost, the next call makes
+/// an empty one, which the next heartbeat fills.
 /// </summary>
 [Alias("orchestrator.node-session")]
 interface INodeSession : IGrainWithStringKey
@@ -11,7 +11,7 @@ interface INodeSession : IGrainWithStringKey
     [Alias("open")]
     Task Open(long epoch, string holder);
 
-    /// <summary>Renews the lease; false when a newer session has been opened.</summary>
+    /// <summary>Confirms the holder; false when a newer session has been opened.</summary>
     [Alias("beat")]
     Task<bool> Beat(long epoch, string holder);
 
@@ -21,7 +21,7 @@ interface INodeSession : IGrainWithStringKey
 
 /// <param name="Epoch">0 when no session is known.</param>
 /// <param name="Holder">The API address of the server that holds the agent's stream; null when not known.</param>
-/// <param name="Silent">Since the lease was last renewed; zero from an older release.</param>
+/// <param name="Silent">Since the holder was last confirmed.</param>
 [GenerateSerializer]
 [Alias("orchestrator.session-lease")]
 readonly record struct SessionLease([property: Id(0)] long Epoch, [property: Id(1)] bool Expired, [property: Id(2)] string? Holder, [property: Id(3)] TimeSpan Silent);

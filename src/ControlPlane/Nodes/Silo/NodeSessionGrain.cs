@@ -2,20 +2,25 @@ using Orchestrator.ServerCore;
 
 namespace Orchestrator.ControlPlane.Nodes.Silo;
 
-/// <summary>Shares one node's lease among the servers.</summary>
+/// <summary>One node's entry in the directory. Its age counts as a lease only during the upgrade from release 0.4.</summary>
 sealed class NodeSessionGrain(ControlPlaneOptions options, WakingTime time) : Grain, INodeSession
 {
-    LeaseState _lease = null!; // Orleans activates a grain before it calls it
+    long _epoch;
+    string? _holder;
+    TimeSpan _publishedAt = time.Now;
 
-    public override Task OnActivateAsync(CancellationToken cancellationToken)
+    public Task Open(long epoch, string holder) => epoch > _epoch ? Beat(epoch, holder) : Task.CompletedTask;
+
+    public Task<bool> Beat(long epoch, string holder)
     {
-        _lease = new(options.NodeLease, time);
-        return Task.CompletedTask;
+        if (epoch >= _epoch)
+            (_epoch, _holder, _publishedAt) = (epoch, holder, time.Now);
+        return Task.FromResult(epoch == _epoch);
     }
 
-    public Task Open(long epoch, string holder) => Task.FromResult(_lease.Open(epoch, holder));
-
-    public Task<bool> Beat(long epoch, string holder) => Task.FromResult(_lease.Renew(epoch, holder));
-
-    public Task<SessionLease> Observe() => Task.FromResult(_lease.Observe());
+    public Task<SessionLease> Observe()
+    {
+        var age = time.Now - _publishedAt;
+        return Task.FromResult(new SessionLease(_epoch, age > options.NodeLease, _holder, age));
+    }
 }

@@ -17,7 +17,7 @@ namespace Orchestrator.ControlPlane.Nodes.Silo;
 /// This server's Orleans silo, in a host of its own inside the process: when it fails or is declared dead by the others, it is built anew, and neither
 /// the Raft member nor the API notices. A cluster's only server starts none until another is added: it is costly for an idle server.
 /// </summary>
-sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore store, ControlPlaneOptions options, TimeProvider clock, IHostApplicationLifetime life, ILoggerFactory logs) : BackgroundService, ILeaseHost
+sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore store, ControlPlaneOptions options, TimeProvider clock, ILoggerFactory logs) : BackgroundService, ISessionDirectory
 {
     /// <summary>Grains whose places a silo remembers; there is one for each node. Orleans makes room for a million at once, twice: 18 MB that each full collection goes through.</summary>
     const int KnownGrains = 10_000;
@@ -28,73 +28,24 @@ sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore sto
     /// <summary>How long a silo may take to leave; one that can't say goodbye is left to its peers.</summary>
     static readonly TimeSpan Goodbye = TimeSpan.FromSeconds(2);
 
-    /// <summary>Silos exchange their load to place grains, by default every second. Leases weigh next to nothing.</summary>
+    /// <summary>Silos exchange their load to place grains, by default every second. Ours weigh next to nothing.</summary>
     static readonly TimeSpan LoadInterval = TimeSpan.FromSeconds(30);
 
     readonly ILogger _log = logs.CreateLogger<SiloHost>();
     volatile Func<string, INodeSession>? _grains;
-    volatile IClusterMembershipService? _members;
-    volatile LocalLeases? _local;
-    long _availableSince;
-    readonly TaskCompletionSource _shared = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-    public LocalLeases? Local => _local;
-
-    /// <summary>Completes when <see cref="Local"/> is out of use. No other server may vote before, or it would see other leases.</summary>
-    public Task Shared => _shared.Task;
 
     public Func<string, INodeSession>? Grains => _grains;
 
-    /// <summary>How long leases have been renewable through this server; zero while they are not.</summary>
-    public TimeSpan Uptime => _local is null && _grains is null ? TimeSpan.Zero : clock.GetElapsedTime(Volatile.Read(ref _availableSince));
-
-    public bool IsDead(string server) =>
-        _members?.CurrentSnapshot.Members.Values.Where(member => member.Name == server).ToList() is [_, ..] silos && silos.TrueForAll(silo => silo.Status == SiloStatus.Dead);
-
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        if (IsAlone(store.Current))
-        {
-            // No lease runs before the API listens.
-            using var started = CancellationTokenSource.CreateLinkedTokenSource(life.ApplicationStarted, stoppingToken);
-            await Task.Delay(Timeout.InfiniteTimeSpan, started.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            Volatile.Write(ref _availableSince, clock.GetTimestamp());
-            _local = new(options.NodeLease, clock);
-            for (var state = store.Current; IsAlone(state); state = store.Current)
-                await store.ChangeAsync(state.Revision, static change => ServerInfo.Is(change.Key), stoppingToken);
-        }
-        else _shared.SetResult();
-
+        for (var state = store.Current; IsAlone(state); state = store.Current)
+            await store.ChangeAsync(state.Revision, static change => ServerInfo.Is(change.Key), stoppingToken);
         await KeepRunningAsync(stoppingToken);
-    }
-
-    public override void Dispose()
-    {
-        _local?.Dispose();
-        base.Dispose();
     }
 
     // A server is recorded before it is promoted.
     bool IsAlone(ClusterState state) =>
         store.IsSoleMember && ServerInfo.All(state).All(server => server.Name == options.ServerName);
-
-    /// <summary>Like any move of a grain, this can only lengthen a lease. The next heartbeat corrects what changes meanwhile.</summary>
-    async Task SwitchToAsync(IGrainFactory grains, CancellationToken token)
-    {
-        var local = _local;
-        List<Task> copies = [];
-        foreach (var (node, lease) in local?.All() ?? [])
-        {
-            if (lease is { Expired: false, Holder: { } holder }) copies.Add(grains.GetGrain<INodeSession>(node).Open(lease.Epoch, holder));
-        }
-
-        await Task.WhenAll(copies).WaitAsync(token);
-        if (local is null) Volatile.Write(ref _availableSince, clock.GetTimestamp());
-        _grains = node => grains.GetGrain<INodeSession>(node); // first, so that readers always find one of the two
-        _local = null;
-        local?.Dispose();
-        _shared.TrySetResult();
-    }
 
     async Task KeepRunningAsync(CancellationToken stoppingToken)
     {
@@ -126,8 +77,8 @@ sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore sto
         try
         {
             await JoinAsync(host, fatal.Token);
-            _members = host.Services.GetRequiredService<IClusterMembershipService>();
-            await SwitchToAsync(host.Services.GetRequiredService<IGrainFactory>(), fatal.Token);
+            var grains = host.Services.GetRequiredService<IGrainFactory>();
+            _grains = node => grains.GetGrain<INodeSession>(node);
             Started(endpoint.Address.ToString());
             await AdaptProbesAsync(host.Services.GetRequiredService<IOptionsMonitor<ClusterMembershipOptions>>().CurrentValue, fatal.Token);
         }
@@ -207,7 +158,7 @@ sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore sto
             .Configure<GrainDirectoryOptions>(directory => directory.CacheSize = KnownGrains)
             .Configure<ClusterMembershipOptions>(membership =>
             {
-                // A silo that is killed, or stands still, is out after about two seconds; a lease survives that, because a new grain starts with a whole one. A connection
+                // A silo that is killed, or stands still, is out after about two seconds, for which calls to the nodes of its grains wait. A connection
                 // that had a word for us lately proves nothing: those of a machine without power stay open.
                 membership.ProbeTimeout = options.Timing.SiloProbe;
                 membership.MinProbeTimeout = options.Timing.SiloProbe;

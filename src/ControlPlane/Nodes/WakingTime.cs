@@ -1,6 +1,6 @@
 using Orchestrator.Model.Nodes;
 
-namespace Orchestrator.ControlPlane.Nodes.Silo;
+namespace Orchestrator.ControlPlane.Nodes;
 
 /// <summary>
 /// The time for which this process has run. It stands while the process does, as when its machine is paused or has no processor for it: the beats that renew leases are waiting at the door then, and

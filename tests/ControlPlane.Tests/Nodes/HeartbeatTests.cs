@@ -9,6 +9,7 @@ using Orchestrator.ControlPlane.Nodes.Silo;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
+using Orchestrator.Reconcile.Nodes;
 using Orchestrator.ServerCore;
 using Orchestrator.ServerCore.Peering;
 using Orchestrator.Store;
@@ -16,8 +17,8 @@ using Orchestrator.Testing;
 
 namespace Orchestrator.ControlPlane.Tests.Nodes;
 
-/// <summary>Which heartbeats a server acknowledges while the node's grain is on a server that hangs.</summary>
-public sealed class UnreachableLeaseTests : IAsyncLifetime, IDisposable
+/// <summary>Which heartbeats a server acknowledges. The node's grain never responds.</summary>
+public sealed class HeartbeatTests : IAsyncLifetime, IDisposable
 {
     static readonly Node Described = new() { Metadata = new() { Name = "n1" } };
 
@@ -26,6 +27,7 @@ public sealed class UnreachableLeaseTests : IAsyncLifetime, IDisposable
     readonly FakeTimeProvider _quorumClock = new();
     readonly CancellationTokenSource _stop = new();
     readonly Grain _grain = new();
+    readonly WakingTime _time = new(TimeProvider.System);
     ScriptedLog _log = null!; // InitializeAsync sets both
     ClusterStore _store = null!;
     Task _session = Task.CompletedTask;
@@ -34,26 +36,27 @@ public sealed class UnreachableLeaseTests : IAsyncLifetime, IDisposable
     Node Stored => Assert.IsType<Node>(_store.Current.Find(Described.Key));
 
     [Fact]
-    public async Task Heartbeats_are_acknowledged_until_the_fault_may_be_this_servers()
+    public async Task No_heartbeat_waits_for_Orleans_and_calls_to_it_do_not_pile_up()
     {
-        for (var beat = 0; beat < 4; beat++)
+        for (var beat = 0; beat < 20; beat++)
             Assert.True(await IsAcknowledgedAsync());
-        Assert.False(await IsAcknowledgedAsync());
-
-        _grain.Renew = () => Task.FromResult(true);
-        Assert.True(await IsAcknowledgedAsync());
+        Assert.InRange(_grain.Calls, 1, 19);
     }
 
     [Fact]
-    public async Task A_slow_renewal_neither_delays_nor_repeats_the_acknowledgement()
+    public async Task The_whole_fence_is_granted_only_when_no_server_of_the_last_release_is_left()
     {
-        TaskCompletionSource<bool> renewal = new();
-        _grain.Renew = () => renewal.Task;
-        Send(new() { Beat = new() { Sequence = ++_sequence } });
-        await ReceiveUntilAsync(message => message.Beat is not null);
+        ServerInfo other = new("s2", "127.0.0.2:1", "https://127.0.0.2:2", "0.4.0");
+        await WriteAsync(new Create(other.ToRecord()));
+        Assert.Equal(5, await GrantedAsync());
+        await WriteAsync((other with { Features = ServerFeatures.Own }).Put(_store.Current)!); // it has changed
+        Assert.Equal(27, await GrantedAsync());
 
-        renewal.SetResult(true);
-        Assert.Equal(0, await CountAcknowledgementsAsync());
+        async Task<double> GrantedAsync()
+        {
+            Send(new() { Beat = new() { Sequence = ++_sequence } });
+            return (await ReceiveUntilAsync(message => message.Beat is not null))[^1].Beat.FenceDelaySeconds;
+        }
     }
 
     [Fact]
@@ -64,18 +67,31 @@ public sealed class UnreachableLeaseTests : IAsyncLifetime, IDisposable
         Assert.False(await IsAcknowledgedAsync());
     }
 
-    [Fact]
-    public async Task A_superseded_session_gets_no_acknowledgement()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_heartbeat_ends_the_session_of_a_node_that_has_a_newer_one_or_was_removed(bool isRemoved)
     {
-        await WriteAsync(new OpenSession(Stored));
-        Assert.False(await IsAcknowledgedAsync());
+        await WriteAsync(isRemoved ? new Delete(Described.Key) : new OpenSession(Stored));
+        Send(new() { Beat = new() { Sequence = ++_sequence } });
+        var ended = await Assert.ThrowsAsync<RpcException>(() => _session);
+        Assert.Equal(StatusCode.Aborted, ended.StatusCode);
+        _session = Task.CompletedTask;
     }
 
-    [Fact]
-    public async Task A_removed_node_gets_no_acknowledgement()
+    [Theory]
+    [InlineData(10, 32)]
+    [InlineData(40, 40)]
+    [InlineData(null, null)]
+    public void An_agent_that_is_rolled_back_cannot_shorten_its_promise(int? said, int? counted)
     {
-        await WriteAsync(new Delete(Described.Key));
-        Assert.False(await IsAcknowledgedAsync());
+        var known = Described with { Status = new() { MovableFenceSeconds = 32 } };
+        Assert.Equal(
+            counted,
+            new NodeStatus { FenceSeconds = said }
+                .PromisingNoSoonerThan(known)
+                .FenceSeconds
+        );
     }
 
     [Fact]
@@ -91,8 +107,9 @@ public sealed class UnreachableLeaseTests : IAsyncLifetime, IDisposable
     {
         var clock = TimeProvider.System;
         _store = await ScriptedLog.OpenStoreAsync(opened: log => _log = log);
-        ControlPlaneOptions options = new("s1", new Uri("https://127.0.0.1:2"));
-        NodeSessions sessions = new(_grain, new MajorityContact(_store, _quorumClock), options);
+        ControlPlaneOptions options = new("s1", new Uri("https://127.0.0.1:2")) { NodeLease = TimeSpan.FromHours(1) }; // the longest wait for a grain
+        NodeLeases leases = new(_store, options, _time);
+        NodeSessions sessions = new(leases, _grain, new(_store, _quorumClock), _store, null!, options); // no peer is asked
         TestTrust trust = new();
         AgentSession session = new(
             _store,
@@ -122,7 +139,11 @@ public sealed class UnreachableLeaseTests : IAsyncLifetime, IDisposable
         await _store.DisposeAsync();
     }
 
-    public void Dispose() => _stop.Dispose();
+    public void Dispose()
+    {
+        _stop.Dispose();
+        _time.Dispose();
+    }
 
     async Task<bool> IsAcknowledgedAsync()
     {
@@ -150,24 +171,28 @@ public sealed class UnreachableLeaseTests : IAsyncLifetime, IDisposable
 
     async Task WriteAsync(Operation operation) =>
         Assert.IsType<Applied>(
-            await _store.WriteAsync(new Command("c", DateTimeOffset.UnixEpoch, "test") { Operations = [operation] })
+            await _store.WriteAsync(
+                new Command($"{Guid.NewGuid()}", DateTimeOffset.UnixEpoch, "test") { Operations = [operation] }
+            )
         );
 
-    sealed class Grain : ILeaseHost, INodeSession
+    sealed class Grain : ISessionDirectory, INodeSession
     {
-        public Func<Task<bool>> Renew { get; set; } = () => Task.FromException<bool>(new TimeoutException());
-
-        public LocalLeases? Local => null;
+        public int Calls { get; private set; }
 
         public Func<string, INodeSession>? Grains => _ => this;
 
-        public bool IsDead(string server) => false;
+        public Task Open(long epoch, string holder) => Hang<bool>();
 
-        public Task Open(long epoch, string holder) => Renew();
+        public Task<bool> Beat(long epoch, string holder) => Hang<bool>();
 
-        public Task<bool> Beat(long epoch, string holder) => Renew();
+        public Task<SessionLease> Observe() => Hang<SessionLease>();
 
-        public Task<SessionLease> Observe() => Task.FromException<SessionLease>(new TimeoutException());
+        Task<T> Hang<T>()
+        {
+            Calls++;
+            return new TaskCompletionSource<T>().Task;
+        }
     }
 
     sealed class Reader(ChannelReader<AgentMessage> messages) : IAsyncStreamReader<AgentMessage>
