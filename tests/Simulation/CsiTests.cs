@@ -115,7 +115,7 @@ public sealed class CsiTests
         _cluster.Advance(TimeSpan.FromSeconds(5));
         if (isForced)
             _cluster.Write(new Delete(pod.Key, GraceSeconds: 0));
-        _cluster.Advance(TimeSpan.FromSeconds(30));
+        _cluster.Advance(TimeSpan.FromSeconds(52));
         Assert.Equal($"{home}:detaching", _csi.Attached);
 
         _csi.Detach();

@@ -96,6 +96,10 @@ public sealed class ElectionTests : IAsyncLifetime, IDisposable
         await CloseAsync(1);
         Directory.Delete(_temp["member-1"], recursive: true);
 
+        // A round of two members may have failed with that, and the next election is an hour away.
+        await CloseAsync(0);
+        leader = await GrowAsync(1);
+
         // The log that it replays adds and removes it.
         var rejoined = await JoinAsync(leader, 1);
         using CancellationTokenSource patience = new(TimeSpan.FromMinutes(1));

@@ -51,7 +51,7 @@ public sealed class TwoServerTests
             );
             await Task.WhenAll(both.Select(each => each.KillAsync()));
 
-            await Task.WhenAll(both.Select(each => each.StartAsync()));
+            await Task.WhenAll(leader.StartAsync(), grows ? other.StartAsync() : StartUnlessRemovedAsync(other));
             await Eventually.HoldsAsync(
                 async () => await leader.AskAsync(verb, port) == "ok",
                 $"{verb} after {failpoint}",
@@ -67,6 +67,18 @@ public sealed class TwoServerTests
                 );
                 Assert.Equal(grows ? 2 : 1, (await member.AskAsync("members")).Split(',').Length);
             }
+        }
+    }
+
+    static async Task StartUnlessRemovedAsync(StoreProcess member)
+    {
+        try
+        {
+            await member.StartAsync();
+        }
+        catch (IOException) when (member.Errors.Contains(nameof(NotAMemberException), StringComparison.Ordinal))
+        {
+            // It has applied its removal, so the leader must do without it.
         }
     }
 }

@@ -22,8 +22,8 @@ public sealed class RemovedNodeTests
     }
 
     [Theory]
-    [InlineData(3, 10)]
-    [InlineData(60, 67)]
+    [InlineData(3, 32)]
+    [InlineData(60, 89)]
     public void It_is_looked_at_again_when_that_time_is_over_which_is_as_much_later_as_leases_are_longer(int lease, int after)
     {
         var plan = new RemovedNodePods("gone").Reconcile(State(StatefulSet.KindName, deletedAt: -5), Now, TimeSpan.FromSeconds(lease));

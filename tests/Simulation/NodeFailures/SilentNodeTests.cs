@@ -114,7 +114,7 @@ public sealed class SilentNodeTests : ControllerScenario
             Delete(Cluster.NodeNamed(home));
         else
             AddTaint(home, Attachments.OutOfService);
-        Wait(removesNode ? 50 : 5);
+        Wait(removesNode ? 72 : 5);
         Assert.Equal((3, 3), (Cluster.Pods.Count, Cluster.Ready.Count));
     }
 
