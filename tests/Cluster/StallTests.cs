@@ -50,6 +50,36 @@ public sealed class StallTests
         }
     }
 
+    [Fact]
+    public async Task A_flood_of_large_lists_costs_no_leader_and_no_write()
+    {
+        await using var cluster = await TestCluster.StartAsync(3);
+        for (var each = 0; each < 20; each++)
+        {
+            await cluster.ApplyAsync(
+                $"{{apiVersion: v1, kind: ConfigMap, metadata: {{name: large-{each}}}, data: {{text: {new string('x', 500_000)}}}}}"
+            );
+        }
+
+        var leader = await cluster.SomeLeaderAsync();
+        var before = Elections();
+
+        var flood = Task.WhenAll(Enumerable.Range(0, 12).Select(_ => ListAsync()));
+        while (!flood.IsCompleted)
+            await WriteThroughEachAsync(cluster);
+        await flood;
+
+        Assert.Equal(before, Elections());
+
+        List<string> Elections() => Transitions(cluster).FindAll(line => Regex.IsMatch(line, Signs[0]));
+
+        async Task ListAsync()
+        {
+            for (var round = 0; round < Cases.Or(2, 20); round++)
+                (await cluster.TryOrchAtAsync(leader, "get", "configmaps", "-o", "json")).Succeeded();
+        }
+    }
+
     /// <summary>How a change of each kind is logged. The start of a cluster has them all.</summary>
     static string[] Signs => ["This server (is|lost) the leader", @"s\d: \w+ -> ", "The Orleans silo", "announcing "];
 

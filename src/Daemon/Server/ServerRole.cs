@@ -34,7 +34,8 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
     public bool MayPause =>
         IsSoleMember
         || (
-            settings.Timing.ElectionTimeout > ClusterTiming.Stall
+            !Opened.Store.IsLeader
+            && settings.Timing.ElectionTimeout > ClusterTiming.Stall
             && ServerFeatures.AllHave(Opened.Store.Current, ServerFeatures.SlowHeartbeats)
         );
 

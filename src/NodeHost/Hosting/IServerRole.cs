@@ -12,7 +12,7 @@ interface IServerRole : IServerCredentials, IDisposable
 
     bool IsSoleMember { get; }
 
-    /// <summary>Whether a full garbage collection is far shorter than every member's election timeout.</summary>
+    /// <summary>Whether a blocking garbage collection can neither stall the cluster's writes nor cause an election.</summary>
     bool MayPause { get; }
 
     /// <summary>Completes if the Raft log fails.</summary>

@@ -21,6 +21,7 @@ sealed class SegmentedLog : IDisposable
     long _last;
     long _flushed;
     long _closedThrough;
+    long _lastConfiguration;
 
     /// <param name="snapshot">The latest one, which the log is made to go on from.</param>
     /// <exception cref="CorruptLogException">An entry is not what was written.</exception>
@@ -32,6 +33,7 @@ sealed class SegmentedLog : IDisposable
         try
         {
             _records = LogRecovery.Run(directory, _segments, _checkpoint.Flushed, snapshot.Index);
+            _lastConfiguration = _records.Where(record => record.IsConfiguration).Select(record => record.Index).LastOrDefault();
             _flushed = _last = _segments is [var first, ..] ? first.First + _records.Count - 1 : 0;
             GoOnFrom(snapshot.Index, snapshot.Term);
             _checkpoint.Note(flushed: _last);
@@ -121,6 +123,7 @@ sealed class SegmentedLog : IDisposable
         lock (_access)
         {
             _records.Add(record);
+            if (record.IsConfiguration) Volatile.Write(ref _lastConfiguration, record.Index);
             Volatile.Write(ref _last, record.Index);
         }
 
@@ -140,7 +143,16 @@ sealed class SegmentedLog : IDisposable
         }
     }
 
-    public void NoteCommitted(long index) => _checkpoint.Note(committed: index);
+    /// <summary>
+    /// Waits for the disk only for a change of the members: a server that learns of its removal stops voting, so a leader
+    /// of two that forgot the commit in a power cut would never have a quorum again.
+    /// </summary>
+    public void NoteCommitted(long index)
+    {
+        var isDurable = Volatile.Read(ref _lastConfiguration) > _checkpoint.Committed;
+        _checkpoint.Note(committed: index);
+        if (isDurable) _checkpoint.Flush();
+    }
 
     /// <summary>Takes an entry and all behind it away, durably. A crash meanwhile leaves a beginning of them.</summary>
     public void Truncate(long index)
