@@ -5,10 +5,11 @@ using Orchestrator.Testing;
 
 namespace Orchestrator.ControlPlane.Tests.Store;
 
-/// <summary>Members that wait an hour for a leader show that an outcome needed no timeout.</summary>
+/// <summary>Members that wait longer for a leader than the test does show that an outcome needed no timeout.</summary>
 public sealed class ElectionTests : IAsyncLifetime, IDisposable
 {
-    static readonly TimeSpan Never = TimeSpan.FromHours(1),
+    // Not longer: DotNext grants no vote until the machine has been up for an election timeout.
+    static readonly TimeSpan Never = TimeSpan.FromMinutes(2),
         Soon = TimeSpan.FromSeconds(1);
 
     readonly TempDirectory _temp = new();
@@ -96,7 +97,7 @@ public sealed class ElectionTests : IAsyncLifetime, IDisposable
         await CloseAsync(1);
         Directory.Delete(_temp["member-1"], recursive: true);
 
-        // A round of two members may have failed with that, and the next election is an hour away.
+        // A round of two members may have failed with that, and the next election is minutes away.
         await CloseAsync(0);
         leader = await GrowAsync(1);
 
