@@ -66,6 +66,7 @@ static class WorkloadFindings
             return new(job.Key, $"not complete: {job.Status.Active} pods active, {job.Status.Failed} failed")
             {
                 Causes = causes,
+                Details = CreateFailure(job.Status.Conditions) is { } refusal ? [refusal] : [],
             };
         return job.Status.Active == 0 && diagnoser.View.LastWarning(job, "FailedCreate") is { } failure
             ? new(job.Key, "cannot create pods") { Details = [failure] }

@@ -6,7 +6,6 @@ using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Workloads;
 using Orchestrator.Reconcile.DaemonSets;
-using Orchestrator.Reconcile.ReplicaSets;
 
 namespace Orchestrator.Reconcile;
 
@@ -92,7 +91,12 @@ public static class RejectedPlans
         {
             Job job => job with { Status = job.Status with { Active = Math.Max(0, job.Status.Active - dropped) } },
             var each when (ReplicaOwner.From(each), ReplicaOwner.From(workload)) is ({ } set, { } stored) =>
-                set.WithStatus(set.Status with { Conditions = ReplicaSetReconciler.Conditions(stored, reason, now) }),
+                set.WithStatus(
+                    set.Status with
+                    {
+                        Conditions = stored.Status.Conditions.WithCreateFailure(reason, now),
+                    }
+                ),
             var other => other,
         };
         kept.RemoveAll(each => ReferenceEquals(each, planned));

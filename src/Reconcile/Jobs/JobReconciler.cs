@@ -100,6 +100,7 @@ public static class JobReconciler
         readonly List<Pod> _terminating = pods.FindAll(JobPods.IsTerminating);
         readonly List<Pod> _stopped = [],
             _created = [];
+        readonly PendingPods _pending = new(state, job, job.Spec.Template);
         readonly List<string> _because = [];
         readonly List<DateTimeOffset?> _checks = [];
         IReadOnlyList<Condition> _conditions = job.Status.Conditions;
@@ -188,8 +189,9 @@ public static class JobReconciler
             var occupying = _active.Concat(_terminating.Where(HoldsItsPlace)).ToList();
             var backoffEnd = _count.BackoffEnd();
             _checks.Add(backoffEnd);
-            if (wanted > occupying.Count && !IsBackingOff(backoffEnd))
-                Create(occupying, Math.Min(BatchSize, wanted - occupying.Count));
+            _pending.Add(_active);
+            if (_pending.Reserve(wanted - occupying.Count) is > 0 and var missing && !IsBackingOff(backoffEnd))
+                Create(occupying, Math.Min(BatchSize, missing));
         }
 
         /// <summary>
@@ -319,7 +321,7 @@ public static class JobReconciler
                 FailedIndexes = job.Spec.BackoffLimitPerIndex is null ? null : JobIndexes.Write(_count.FailedIndexes),
                 CountedPods = [.. counted.Except(expired.Select(pod => pod.Metadata.Uid ?? ""))],
                 CompletionTime = _conditions.IsTrue(JobConditions.Complete) ? now : null,
-                Conditions = _conditions,
+                Conditions = _conditions.WithCreateFailure(_pending.Refusal, now),
             };
         }
     }

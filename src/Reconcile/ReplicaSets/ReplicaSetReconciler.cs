@@ -1,5 +1,4 @@
 using Orchestrator.Model;
-using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
@@ -41,7 +40,9 @@ public static class ReplicaSetReconciler
         var staying = living.Where(pod => !Eviction.IsAsked(pod) || !Replacement.ComesFirst(state, set, pod)).ToList();
         var substitutes = new Substitutes(state, staying, set.Spec.MinReadySeconds, now);
         staying = substitutes.Originals;
-        var missing = Math.Min(BatchSize, wanted - staying.Count);
+        PendingPods pending = new(state, owner, set.Spec.Template);
+        pending.Add(staying);
+        var missing = Math.Min(BatchSize, pending.Reserve(wanted - staying.Count));
         var refusal = missing > 0 || substitutes.Uncovered.Count > 0 ? NewPods.Refusal(set.Spec.Template, Limits.Of(state, owner.Namespace)) : null;
         for (var i = 0; i < missing && refusal is null; i++)
             operations.Add(new Create(NewPods.Of(state, PinnedImages.TemplateOf(state, set), owner, NewName(), ids)));
@@ -75,7 +76,7 @@ public static class ReplicaSetReconciler
         }
 
         living.RemoveAll(pod => substitutes.Uncounted.Contains(pod.Name));
-        var status = Observed(set, living, now, out var nextCheck) with { Conditions = Conditions(set, refusal, now) };
+        var status = Observed(set, living, now, out var nextCheck) with { Conditions = set.Status.Conditions.WithCreateFailure(refusal ?? pending.Refusal, now) };
         nextCheck = new[] { nextCheck, substitutes.NextCheck }.Min();
         if (!ModelJson.Same(status, set.Status)) operations.Add(new UpdateStatus(set.WithStatus(status)));
         return operations.Count == 0 && nextCheck is null ? Plan.Nothing : new Plan(operations, string.Join("; ", because), nextCheck);
@@ -85,17 +86,6 @@ public static class ReplicaSetReconciler
 
     /// <summary>Somebody has given the pod other labels, to look at it or to keep it: it runs on by itself.</summary>
     static bool IsTakenOut(ReplicaOwner set, Pod pod) => !set.Spec.Selector.Matches(pod.Metadata.Labels) && !pod.IsTerminal() && !pod.IsBeingDeleted();
-
-    internal static IReadOnlyList<Condition> Conditions(ReplicaOwner set, string? refusal, DateTimeOffset now) => refusal is null
-        ? [.. set.Status.Conditions.Where(each => each.Type != ReplicaSetConditions.ReplicaFailure)]
-        : set.Status.Conditions.With(new Condition
-        {
-            Type = ReplicaSetConditions.ReplicaFailure,
-            Status = ConditionStatus.True,
-            Reason = "FailedCreate",
-            Message = refusal,
-            LastTransitionTime = now,
-        });
 
     // Not placed, then not running, then not ready, then the cheapest, then those that leave most others on their node,
     // so that what stays is spread; then the youngest; the name decides last.

@@ -23,7 +23,7 @@ public static class StatefulSetReconciler
         var claims = new SetClaims(state, set);
         var step = new Step(state, set, pods, claims, revisions, now, ids);
         step.Decide();
-        var status = Observed(set, pods.Values, revisions, now);
+        var status = Observed(set, pods.Values, revisions, now) with { Conditions = set.Status.Conditions.WithCreateFailure(step.Pending.Refusal, now) };
         List<Operation> operations = [.. revisions.Operations, .. claims.Ownership(pods.Keys.Order(StringComparer.Ordinal)), .. step.Operations];
         if (!ModelJson.Same(status, set.Status)) operations.Add(new UpdateStatus(set with { Status = status }));
         var next = new[] { pods.Values.NextAvailable(set.Spec.MinReadySeconds, now), step.NextCheck }.Where(time => time > now).Min();
@@ -56,7 +56,6 @@ public static class StatefulSetReconciler
             CurrentRevision = current,
             UpdateRevision = revisions.Update.Name,
             ObservedGeneration = set.Metadata.Generation,
-            Conditions = set.Status.Conditions,
         };
     }
 
@@ -76,6 +75,9 @@ public static class StatefulSetReconciler
 
         public List<string> Because { get; } = [];
 
+        /// <summary>Counted by ordinal, so that a low one is replaced however many higher ones wait.</summary>
+        public PendingPods Pending { get; } = new(state, set, set.Spec.Template);
+
         /// <summary>When a pod is given up that is waited for now.</summary>
         public DateTimeOffset? NextCheck { get; private set; }
 
@@ -89,7 +91,11 @@ public static class StatefulSetReconciler
             }
 
             for (var ordinal = _start; ordinal < end; ordinal++)
+            {
+                if (pods.TryGetValue($"{set.Name}-{ordinal}", out var existing)) Pending.Add(existing);
+                else if (Pending.Reserve(1) == 0) return;
                 if ((!Make(ordinal) && _ordered) || Operations.Count >= BatchSize) return;
+            }
 
             foreach (var pod in pods.Values.Where(pod => OrdinalOf(pod) is var ordinal && (ordinal < _start || ordinal >= end)).OrderByDescending(OrdinalOf))
             {
