@@ -78,6 +78,9 @@ public sealed record ControlPlaneOptions(string ServerName, Uri ApiAddress)
     /// <summary>For a disk's capacity, the free bytes below which this machine evicts pods.</summary>
     public Func<long, long> EvictionBytes { get; init; } = _ => 0;
 
+    /// <summary>The same for the machine's memory.</summary>
+    public Func<long, long> EvictionMemoryBytes { get; init; } = _ => 0;
+
     /// <summary>The version of this program.</summary>
     public string Version { get; init; } = "";
 }

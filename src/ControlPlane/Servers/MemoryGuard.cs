@@ -1,13 +1,15 @@
 using Microsoft.Extensions.Hosting;
 using Orchestrator.Contracts.Outcomes;
 using Orchestrator.Model.Outcomes;
+using Orchestrator.ServerCore;
 using Orchestrator.Store;
 using Orchestrator.Store.Memory;
 
 namespace Orchestrator.ControlPlane.Servers;
 
 /// <summary>Measures the memory that is left, sets the budget's pressure, and returns garbage to the kernel under it.</summary>
-sealed class MemoryGuard(ClusterStore store, OutcomeLog outcomes, TimeProvider clock) : BackgroundService
+sealed class MemoryGuard(ClusterStore store, OutcomeLog outcomes, ControlPlaneOptions options, TimeProvider clock)
+    : BackgroundService
 {
     static readonly TimeSpan Busy = TimeSpan.FromMilliseconds(100),
         Idle = TimeSpan.FromSeconds(1),
@@ -42,9 +44,9 @@ sealed class MemoryGuard(ClusterStore store, OutcomeLog outcomes, TimeProvider c
     }
 
     // In a cgroup the runtime limits its heap to three quarters, and fails allocations beyond that.
-    static MemoryReading Read()
+    MemoryReading Read()
     {
-        var reading = MemoryReading.Read();
+        var reading = MemoryReading.Read(reserve: options.EvictionMemoryBytes); // the server gives way before pods do
         var heapRoom = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes - GC.GetTotalMemory(false);
         return reading with { Available = long.Min(reading.Available, heapRoom) };
     }

@@ -149,6 +149,8 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
             Telemetry = settings.Telemetry,
             TelemetryDirectory = Path.Combine(settings.DataDirectory, "telemetry"),
             EvictionBytes = capacity => NodeAgent.Machine.EvictionThresholds.DiskBytes(settings.EvictionHard, capacity),
+            EvictionMemoryBytes = capacity =>
+                settings.Agent ? NodeAgent.Machine.EvictionThresholds.MemoryBytes(settings.EvictionHard, capacity) : 0,
         };
         if (settings.Vip is not null)
             AddVip(builder.Services);

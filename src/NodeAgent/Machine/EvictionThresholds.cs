@@ -17,12 +17,17 @@ public static class EvictionThresholds
     public static string? ProblemOf(string text) => OptionText.ProblemOf(() => Parse(text));
 
     /// <summary>The free bytes of a disk below which pods are evicted.</summary>
-    public static long DiskBytes(string text, long capacity) =>
-        Parse(text).Where(each => each.Signal == Signal.Disk).Select(each => each.Of(new(0, capacity))).DefaultIfEmpty().Max();
+    public static long DiskBytes(string text, long capacity) => Bytes(text, Signal.Disk, capacity);
+
+    /// <summary>The same for memory.</summary>
+    public static long MemoryBytes(string text, long capacity) => Bytes(text, Signal.Memory, capacity);
 
     /// <exception cref="FormatException">It says which part can't be read.</exception>
     internal static IReadOnlyList<Threshold> Parse(string text) =>
         [.. text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(One)];
+
+    static long Bytes(string text, Signal signal, long capacity) =>
+        Parse(text).Where(each => each.Signal == signal).Select(each => each.Of(new(0, capacity))).DefaultIfEmpty().Max();
 
     static Threshold One(string text)
     {

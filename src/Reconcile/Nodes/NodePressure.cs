@@ -18,6 +18,9 @@ public static class NodePressure
     /// <summary>From here on a pod's priority says that the machine needs it: it is not evicted.</summary>
     public const int SystemCritical = 2_000_000_000;
 
+    /// <summary>Evicting a smaller pod relieves no machine.</summary>
+    const long MinFreedMemory = 8 << 20;
+
     /// <summary>How long a node counts as short of something after it last was, so that pods don't go to and fro.</summary>
     static readonly TimeSpan Transition = TimeSpan.FromMinutes(5);
 
@@ -40,10 +43,11 @@ public static class NodePressure
 
     /// <summary>
     /// The pod to evict next: of those that take more than they requested before the others, then by priority, then the one that takes most above its
-    /// request. Null when all are needed by the machine.
+    /// request. For memory, only a pod that is a cause is evicted. Null when none may be.
     /// </summary>
     public static PodConsumption? Victim(Signal signal, IEnumerable<PodConsumption> pods) => pods
         .Where(each => each.Pod.Spec.Priority is not >= SystemCritical)
+        .Where(each => signal != Signal.Memory || (Excess(signal, each) > 0 && each.Memory >= MinFreedMemory))
         .OrderByDescending(each => Excess(signal, each) > 0 || signal is Signal.Pids or Signal.Inodes)
         .ThenBy(each => each.Pod.Spec.Priority ?? 0)
         .ThenByDescending(each => Excess(signal, each))

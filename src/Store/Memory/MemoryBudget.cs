@@ -56,7 +56,7 @@ public sealed class MemoryBudget(long limit)
         var (before, percentFree) = (Pressure, 100 * reading.Available / long.Clamp(reading.Limit, 1, MaxScale));
 
         // If other programs have the memory, rejecting writes frees none, and may block the remedy.
-        var isOwn = heapBytes > reading.Limit / 4;
+        var isOwn = heapBytes > long.Min(reading.Limit / 4, long.Max(reading.Limit / 8, MaxScale / 4));
         Limit = reading.Limit;
         Pressure = percentFree switch
         {

@@ -6,10 +6,15 @@ namespace Orchestrator.Store.Memory;
 public readonly record struct MemoryReading(long Limit, long Available)
 {
     /// <param name="root">Where /proc and /sys are.</param>
-    public static MemoryReading Read(string root = "")
+    /// <param name="reserve">For the machine's memory, how much of it does not count as available.</param>
+    public static MemoryReading Read(string root = "", Func<long, long>? reserve = null)
     {
         var machine = Lines($"{root}/proc/meminfo");
-        MemoryReading tightest = new(Field(machine, "MemTotal:") << 10, Field(machine, "MemAvailable:") << 10);
+        var total = Field(machine, "MemTotal:") << 10;
+        MemoryReading tightest = new(
+            total,
+            long.Max(0, (Field(machine, "MemAvailable:") << 10) - (reserve?.Invoke(total) ?? 0))
+        );
         foreach (var entry in Lines($"{root}/proc/self/cgroup").Select(line => line.Split(':', 3)))
         {
             if (entry is [_, "", var unified])

@@ -96,6 +96,23 @@ public sealed class MemoryTests
             );
     }
 
+    [Theory]
+    [InlineData(300, MemoryPressure.None)]
+    [InlineData(220, MemoryPressure.High)]
+    [InlineData(190, MemoryPressure.Full)]
+    [InlineData(130, MemoryPressure.Critical)]
+    public void A_server_beside_a_database_gives_way_above_the_eviction_threshold(int freeMiB, MemoryPressure expected)
+    {
+        using TempDirectory root = new();
+        Directory.CreateDirectory(root["proc"]);
+        File.WriteAllText(root["proc/meminfo"], $"MemTotal: {2 << 20} kB\nMemAvailable: {freeMiB << 10} kB\n");
+        MemoryBudget budget = new(Limit);
+
+        budget.Update(MemoryReading.Read(root[""], reserve: _ => 100 << 20), heapBytes: 300 << 20);
+
+        Assert.Equal(expected, budget.Pressure);
+    }
+
     [Fact]
     public void A_cache_stays_within_its_share_and_is_dropped_under_pressure()
     {

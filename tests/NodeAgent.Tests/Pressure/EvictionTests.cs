@@ -13,11 +13,12 @@ namespace Orchestrator.NodeAgent.Tests.Pressure;
 public sealed class EvictionTests
 {
     [Fact]
-    public async Task A_machine_that_is_short_of_memory_tells_so_and_sends_pods_away_one_by_one_those_that_asked_for_too_little_first()
+    public async Task A_machine_that_is_short_of_memory_tells_so_and_evicts_only_pods_above_their_requests()
     {
         await using var agent = await RunningAgent.StartAsync(options => options with { EvictionHard = "" });
-        var modest = RunningAgent.Shell("exec sleep 1000", container: container => container with { Resources = new ResourceRequirements { Requests = new Dictionary<string, Quantity> { [ResourceNames.Memory] = Quantity.Parse("1Gi") } } });
-        var careless = RunningAgent.Shell("exec sleep 1000");
+        const string Uses16MiB = "dd if=/dev/zero of=/dev/shm/data bs=1M count=16; exec sleep 1000";
+        var modest = RunningAgent.Shell(Uses16MiB, container: container => container with { Resources = new ResourceRequirements { Requests = new Dictionary<string, Quantity> { [ResourceNames.Memory] = Quantity.Parse("1Gi") } } });
+        var careless = RunningAgent.Shell(Uses16MiB);
         agent.Control.Want(modest);
         agent.Control.Want(careless);
         foreach (var pod in new[] { modest, careless }) await agent.Control.UntilAsync(pod, s => s.ContainerStatuses is [{ Ready: true }], "ready");
@@ -29,9 +30,14 @@ public sealed class EvictionTests
         var first = await agent.Control.UntilAsync(careless, s => s.Phase == PodPhase.Failed, "evicted");
         Assert.Equal("Evicted", first.Reason);
         Assert.Matches(@"^The node was low on resource: memory\. Threshold quantity: 1Ei, available: \d+\w*\. Its containers used \d+\w* and requested 0\.$", first.Message);
-        await agent.Control.UntilAsync(modest, s => s.Reason == "Evicted", "evicted, too");
         await Eventually.HoldsAsync(() => agent.Control.Pressures.SequenceEqual([NodeConditions.MemoryPressure]), "it tells of the pressure");
-        await Eventually.HoldsAsync(() => Pods.Leftovers.ProcessesOf(agent).Length == 0, "nothing of them runs");
+
+        // At its priority, it would leave after the modest one.
+        var later = RunningAgent.Shell(Uses16MiB);
+        later = later with { Spec = later.Spec with { Priority = 100 } };
+        agent.Control.Want(later);
+        await agent.Control.UntilAsync(later, s => s.Reason == "Evicted", "evicted, too");
+        Assert.Equal(PodPhase.Running, agent.Control.StatusOf(modest)?.Phase);
     }
 
     [Fact]

@@ -12,16 +12,17 @@ public sealed class NodePressureTests
     static readonly DateTimeOffset Now = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     [Fact]
-    public void Those_that_take_more_than_they_asked_for_leave_first_then_the_less_important_then_the_greediest()
+    public void Only_pods_above_their_memory_requests_leave_the_less_important_first_then_the_greediest()
     {
         List<PodConsumption> pods =
         [
-            Pod("within", request: 100, memory: 90, priority: 0),
-            Pod("important", request: 10, memory: 500, priority: 100),
-            Pod("greedy", request: 10, memory: 60, priority: 0),
-            Pod("greedier", request: 50, memory: 200, priority: 0),
-            Pod("nothing-asked", request: 0, memory: 70, priority: 0),
-            Pod("needed", request: 0, memory: 900, priority: NodePressure.SystemCritical),
+            Pod("within", request: 100 << 20, memory: 90 << 20, priority: 0),
+            Pod("important", request: 10 << 20, memory: 500 << 20, priority: 100),
+            Pod("greedy", request: 10 << 20, memory: 60 << 20, priority: 0),
+            Pod("greedier", request: 50 << 20, memory: 200 << 20, priority: 0),
+            Pod("nothing-asked", request: 0, memory: 70 << 20, priority: 0),
+            Pod("tiny", request: 0, memory: 1 << 20, priority: 0),
+            Pod("needed", request: 0, memory: 900 << 20, priority: NodePressure.SystemCritical),
         ];
         List<string> gone = [];
         while (NodePressure.Victim(Signal.Memory, pods) is { } victim)
@@ -30,8 +31,8 @@ public sealed class NodePressureTests
             pods.Remove(victim);
         }
 
-        Assert.Equal(["greedier", "nothing-asked", "greedy", "important", "within"], gone);
-        Assert.Equal("needed", Assert.Single(pods).Pod.Name);
+        Assert.Equal(["greedier", "nothing-asked", "greedy", "important"], gone);
+        Assert.Equal(["within", "tiny", "needed"], pods.Select(each => each.Pod.Name));
     }
 
     [Fact]
