@@ -43,9 +43,7 @@ static class CertificateChains
     /// <exception cref="CryptographicException">They are no certificate with its key.</exception>
     public static SslStreamCertificateContext Load(string chain, string key)
     {
-        using var fresh = X509Certificate2.CreateFromPem(chain, key);
-        // Through PKCS#12, because a key that came from PEM is not taken by all of TLS.
-        var certificate = X509CertificateLoader.LoadPkcs12(fresh.Export(X509ContentType.Pkcs12), null);
+        var certificate = X509Certificate2.CreateFromPem(chain, key);
         X509Certificate2Collection intermediates = [];
         intermediates.ImportFromPem(chain);
         return Accessor.IsAvailable

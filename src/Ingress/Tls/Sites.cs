@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Extensions.Logging;
@@ -13,35 +14,43 @@ namespace Orchestrator.Ingress.Tls;
 /// </summary>
 sealed partial class Sites(TimeProvider clock, ILogger<Sites> log)
 {
-    volatile Table _table = Table.Empty;
+    readonly Lock _reading = new();
+    volatile Table _table = new([], []);
 
     /// <summary>The certificate for a host; null when nobody has given one.</summary>
     public Site? For(string host)
     {
         host = HostNames.Shown(host);
-        var sites = _table.Sites;
-        if (sites.TryGetValue(host, out var exact)) return exact;
-        var dot = host.IndexOf('.');
-        return dot > 0 && sites.TryGetValue("*" + host[dot..], out var wildcard) ? wildcard : sites.GetValueOrDefault(""); // that of a gateway for all hosts
+        var (table, dot) = (_table, host.IndexOf('.'));
+        return table.Find(host) ?? (dot > 0 ? table.Find("*" + host[dot..]) : null) ?? table.Find(""); // that of a gateway for all hosts
     }
 
+    /// <summary>Waits for no certificate: new ones are read in the background, or by the first handshake that needs one.</summary>
     public void Publish(IEnumerable<SiteCertificate> certificates)
     {
-        var old = _table.Read;
-        Dictionary<string, Site?> read = new(StringComparer.Ordinal);
-        Dictionary<string, Site> sites = new(StringComparer.OrdinalIgnoreCase);
-        List<(string Host, Site Site)> optional = [];
+        var old = _table.Sites;
+        Table table = new([], new(StringComparer.OrdinalIgnoreCase));
+        List<(string Host, Lazy<Site?> Site)> optional = [];
         foreach (var certificate in certificates)
         {
             var digest = Digest(certificate);
-            if (!read.TryGetValue(digest, out var site)) read[digest] = site = old.TryGetValue(digest, out var known) ? known : Read(certificate);
-            if (site is null) continue;
-            foreach (var host in certificate.Hosts) sites.TryAdd(HostNames.Shown(host), site);
-            optional.AddRange(certificate.OptionalHosts.Where(site.IsFor).Select(host => (host, site)));
+            if (!table.Sites.TryGetValue(digest, out var site)) table.Sites[digest] = site = old.GetValueOrDefault(digest) ?? new(() => Read(certificate));
+            foreach (var host in certificate.Hosts) table.Add(host, site);
+            optional.AddRange(certificate.OptionalHosts.Select(host => (host, new Lazy<Site?>(() => site.Value?.IsFor(host) == true ? site.Value : null))));
         }
 
-        foreach (var (host, site) in optional) sites.TryAdd(HostNames.Shown(host), site);
-        _table = new Table(read, sites);
+        foreach (var (host, site) in optional) table.Add(host, site);
+        _table = table;
+        if (table.Sites.Values.Any(site => !site.IsValueCreated)) _ = Task.Run(() => ReadAll(table));
+    }
+
+    // Also logs the unusable ones that no client asks for.
+    void ReadAll(Table table)
+    {
+        lock (_reading)
+        {
+            foreach (var site in table.Sites.Values.TakeWhile(_ => ReferenceEquals(table, _table))) _ = site.Value;
+        }
     }
 
     Site? Read(SiteCertificate given)
@@ -71,9 +80,13 @@ sealed partial class Sites(TimeProvider clock, ILogger<Sites> log)
         return Convert.ToHexString(hash.GetHashAndReset());
     }
 
-    sealed record Table(IReadOnlyDictionary<string, Site?> Read, IReadOnlyDictionary<string, Site> Sites)
+    /// <param name="Sites">By digest.</param>
+    /// <param name="Candidates">By host. The first usable one is served.</param>
+    sealed record Table(Dictionary<string, Lazy<Site?>> Sites, Dictionary<string, List<Lazy<Site?>>> Candidates)
     {
-        public static Table Empty { get; } = new(new Dictionary<string, Site?>(), new Dictionary<string, Site>());
+        public void Add(string host, Lazy<Site?> site) => (CollectionsMarshal.GetValueRefOrAddDefault(Candidates, HostNames.Shown(host), out _) ??= []).Add(site);
+
+        public Site? Find(string host) => Candidates.GetValueOrDefault(host)?.Find(site => site.Value is not null)?.Value;
     }
 
     [LoggerMessage(3010, LogLevel.Warning, "Secret {Secret} is not a valid certificate and key, so its hosts have no TLS: {Problem}")]
