@@ -44,6 +44,12 @@ sealed class ProxyHost(IngressOptions options, RouteConfigProvider routes, Sites
     /// <summary>Bytes of an answer that wait for its client before nothing more is taken from the pod: thousands of clients may read slowly.</summary>
     internal const int MaxAnswerBytes = 16 << 10;
 
+    /// <summary>Bytes that are read ahead from a client. The rest of an upload to a stalled pod waits in TCP.</summary>
+    internal const int MaxReadAheadBytes = 16 << 10;
+
+    /// <summary>An HTTP/2 request may send this much that its pod has not taken. It is also the most for each round trip.</summary>
+    const int StreamWindowBytes = 128 << 10;
+
     /// <summary>How long a client may take to send a request's headers, so that slow ones don't hold all connections.</summary>
     static readonly TimeSpan HeadersTimeout = TimeSpan.FromSeconds(15);
 
@@ -104,6 +110,7 @@ sealed class ProxyHost(IngressOptions options, RouteConfigProvider routes, Sites
         builder.Services.RemoveAll<IAuthorizationHandlerProvider>(); // YARP brings it, and each request would be asked for what no route ever demands
         // A request is some microseconds of work, and then waits: to hand it to another thread costs more than the work.
         builder.WebHost.UseSockets(sockets => (sockets.UnsafePreferInlineScheduling, sockets.MaxWriteBufferSize, sockets.CreateBoundListenSocket) = (true, MaxAnswerBytes, endpoint => TcpKeepAlive.Listener(options.Listener(endpoint))));
+        builder.WebHost.UseSockets(sockets => sockets.MaxReadBufferSize = MaxReadAheadBytes);
         var hasHttp3 = options.TlsEndpoint is { } door && Http3.TryUse(builder.WebHost, options, door, logs.CreateLogger<ProxyHost>());
         ClientConnections clients = new(options, logs.CreateLogger<ClientConnections>());
         CleartextHttp2 h2c = new(routes);
@@ -118,6 +125,7 @@ sealed class ProxyHost(IngressOptions options, RouteConfigProvider routes, Sites
             kestrel.Limits.MaxRequestHeadersTotalSize = MaxHeaderBytes;
             kestrel.Limits.MaxRequestHeaderCount = MaxHeaders;
             kestrel.Limits.MaxResponseBufferSize = MaxAnswerBytes;
+            kestrel.Limits.Http2.InitialStreamWindowSize = StreamWindowBytes;
             kestrel.Limits.RequestHeadersTimeout = HeadersTimeout;
             if (options.IdleTimeout is { } idle) kestrel.Limits.KeepAliveTimeout = idle;
             kestrel.Limits.MaxRequestBodySize = null; // bodies flow through and are not kept: how much is too much is the service's word, or its Ingress's

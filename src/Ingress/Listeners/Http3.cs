@@ -31,7 +31,7 @@ static partial class Http3
         server.UseKestrelHttpsConfiguration();
         if (options.Quic is { } quic) server.ConfigureServices(services => services.AddSingleton(quic));
 #pragma warning disable CA2252 // The framework still calls these options a preview; without them a stream holds four times as much.
-        else server.UseQuic(quic => (quic.DefaultStreamErrorCode, quic.DefaultCloseErrorCode, quic.MaxWriteBufferSize) = (Cancelled, NoError, ProxyHost.MaxAnswerBytes));
+        else server.UseQuic(quic => (quic.DefaultStreamErrorCode, quic.DefaultCloseErrorCode, quic.MaxWriteBufferSize, quic.MaxReadBufferSize) = (Cancelled, NoError, ProxyHost.MaxAnswerBytes, ProxyHost.MaxReadAheadBytes));
 #pragma warning restore CA2252
         LogOn(log, endpoint);
         return true;
