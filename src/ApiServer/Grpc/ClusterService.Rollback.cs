@@ -1,12 +1,15 @@
 using Grpc.Core;
+using Orchestrator.ApiServer.Admission;
+using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
+using Orchestrator.Store;
 
 namespace Orchestrator.ApiServer.Grpc;
 
-/// <summary>Rollback: the objects of a namespace, or one, as they were; one command, so that nothing is half applied.</summary>
+/// <summary>Rollback: the objects of a namespace, or one, as they were; one command if they fit, so that nothing is half applied.</summary>
 public sealed partial class ClusterService
 {
     public override Task<RollbackReply> Rollback(RollbackRequest request, ServerCallContext context) => RpcErrors.Translated(async () =>
@@ -16,6 +19,7 @@ public sealed partial class ClusterService
         var scope = Authorized(context, ScopeOf(request.Kind, request.Name.Length > 0 && request.Namespace.Length == 0 ? Namespace.Default : request.Namespace, request.Name, derived: true, anyKind: true));
         RollbackReply reply = new();
         List<string> pinned = [];
+        (IReadOnlyList<Rollbacks.Rollback.Step> Steps, Func<Draft, HashSet<ResourceKey>, Rollbacks.Rollback.Decision> Part)? whole = null;
         var write = Write(context, request.RequestId, draft =>
         {
             var earlier = store.PastAt(PointOf(request.To), new(FilterOf(scope.Kind, scope.Namespace, scope.Name).Namespace)); // all kinds: claims and images depend on others
@@ -34,13 +38,52 @@ public sealed partial class ClusterService
                     (past, live) => Pin(past, live, static _ => { }), draft.Now, isNamed: isNamed, beforeDeletion: last).Steps.Count(Changes) > decision.Steps.Count(Changes))
                 throw new RpcException(new Status(StatusCode.PermissionDenied, $"forbidden: the rollback would change objects that user \"{draft.Caller.Name}\" cannot read; name an object, or choose a later time"));
             draft.Steps.AddRange(decision.WriteSteps());
+            whole = (decision.Steps, (later, keys) => Rollbacks.Rollback.Decide(then, later.State, each => keys.Contains(each.Key), static () => Guid.NewGuid().ToString(),
+                (past, live) => Pin(past, live, static _ => { }), later.Now, (scope with { Kind = null, Name = "" }).Takes, isNamed, last));
         });
-        var outcome = await pipeline.WriteAsync(write with { DryRun = request.DryRun }, context.CancellationToken);
-        reply.DataEffects.AddRange(outcome.Decision.Steps.SelectMany(step => step.Warnings).Where(IsLoss).Distinct());
-        Warn(context, outcome, pinned.Concat(reply.DataEffects.Where(IsLoss))); // a released client prints only these
-        reply.Revision = request.DryRun ? outcome.Before.Revision : outcome.Revision;
+        List<WriteOutcome> outcomes = [];
+        try
+        {
+            outcomes.Add(await pipeline.WriteAsync(write with { DryRun = request.DryRun }, context.CancellationToken));
+        }
+        catch (CommandTooLargeException) when (scope.Name.Length == 0 && whole is var (steps, part))
+        {
+            // All of it has passed authorization and admission.
+            await WriteInPartsAsync(context, Rollbacks.RollbackOrder.Of(steps), outcomes, (draft, keys) =>
+            {
+                var decision = part(draft, keys);
+                reply.DataEffects.AddRange([.. decision.Claims.Effects.Except(reply.DataEffects)]);
+                draft.Steps.AddRange(decision.WriteSteps());
+            });
+        }
+
+        var warnings = outcomes.SelectMany(each => each.Decision.Steps).SelectMany(step => step.Warnings).Distinct().ToList();
+        reply.DataEffects.AddRange(warnings.Where(IsLoss));
+        Warn(context, outcomes[^1], [.. pinned, .. reply.DataEffects.Where(IsLoss), .. warnings]); // a released client prints only these
+        reply.Revision = request.DryRun ? outcomes[^1].Before.Revision : outcomes[^1].Revision;
         return reply;
     });
+
+    /// <summary>Halves the groups until they fit in a transaction.</summary>
+    async Task WriteInPartsAsync(ServerCallContext context, ResourceKey[][] groups, List<WriteOutcome> done, Action<Draft, HashSet<ResourceKey>> decode)
+    {
+        foreach (var half in groups.Chunk((groups.Length + 1) / 2))
+        {
+            HashSet<ResourceKey> keys = [.. half.SelectMany(group => group)];
+            try
+            {
+                done.Add(await pipeline.WriteAsync(Write(context, "", draft => decode(draft, keys)), context.CancellationToken));
+            }
+            catch (CommandTooLargeException) when (half.Length > 1)
+            {
+                await WriteInPartsAsync(context, half, done, decode);
+            }
+            catch (Exception failure) when (done.Count > 0 && (failure as RpcException ?? RpcErrors.Translation(failure)) is { Status: var status })
+            {
+                throw new RpcException(new Status(status.StatusCode, $"the rollback is partly done; repeat it with the same point in time to finish it: {status.Detail}"));
+            }
+        }
+    }
 
     static bool Changes(Rollbacks.Rollback.Step step) => step.Action != Rollbacks.Rollback.Action.Left;
 

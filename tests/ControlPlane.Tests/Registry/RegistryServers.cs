@@ -103,7 +103,12 @@ sealed class RegistryServers : IAsyncDisposable, INodeGateway, IClusterMetrics
         Owned(
             GrpcChannel.ForAddress(
                 this[0].Info.Api,
-                new() { HttpHandler = Handler(credentials ?? Admin), DisposeHttpClient = true }
+                new()
+                {
+                    HttpHandler = Handler(credentials ?? Admin),
+                    DisposeHttpClient = true,
+                    MaxReceiveMessageSize = 64 << 20,
+                }
             )
         );
 

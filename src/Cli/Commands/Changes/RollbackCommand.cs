@@ -15,7 +15,7 @@ static class RollbackCommand
         var dry = DryRun.Option("only show what would be done");
         var yes = DataPrompt.Option();
         ObjectNames.Complete(targets, shared);
-        var command = new Command("rollback", "Roll objects back to a point in time, atomically.") { targets, to, dry, yes };
+        var command = new Command("rollback", "Roll objects back to a point in time.") { targets, to, dry, yes };
         command.SetAction(async (parsed, token) =>
         {
             var words = parsed.GetValue(targets) ?? [];
