@@ -130,8 +130,8 @@ if needed build:member; then ORCH_MEMBER=$(native_member) && export ORCH_MEMBER;
 if ! $only_upgrade; then
   # One lane for each core takes the projects from a queue, longest first.
   for ((lane = 0; lane < lanes; lane++)); do
-    start_job run_projects Cluster NodeAgent.Tests ApiServer.Tests ControlPlane.Tests Faults Ingress.Tests Runtime.Tests \
-      Kubernetes.Conformance ApiMachinery.Tests Cli.Tests Compatibility Compose.Tests
+    start_job run_projects Cluster NodeAgent.Tests ApiServer.Tests ControlPlane.Tests Faults Kubernetes.Conformance \
+      Ingress.Tests Runtime.Tests ApiMachinery.Tests Cli.Tests Compatibility Compose.Tests
   done
   wait_for_jobs
 
