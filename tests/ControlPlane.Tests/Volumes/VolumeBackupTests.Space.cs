@@ -51,6 +51,49 @@ public sealed partial class VolumeBackupTests
         await InAsync(image.Data, "dd if=/dev/zero of=table bs=1M count=200 conv=notrunc,fsync");
     }
 
+    [Fact]
+    public async Task What_the_filesystem_reserves_during_a_clone_does_not_drop_the_reflinks()
+    {
+        using SmallNode node = new();
+        using var copy = node.Directories.Staging.Create(null);
+        var free = 100L;
+        TaskCompletionSource paused = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        var recheck = Task.CompletedTask;
+        using SpaceGuard guard = new(
+            copy,
+            () => Volatile.Read(ref free),
+            floorBytes: 50,
+            work =>
+            {
+                recheck = work();
+                paused.TrySetResult();
+                return recheck;
+            }
+        );
+
+        Assert.True(
+            await guard.RunAsync(
+                async cancel =>
+                {
+                    guard.Clone(SlowClone);
+                    await recheck;
+                    cancel.ThrowIfCancellationRequested();
+                },
+                default
+            )
+        );
+
+        // It leaves the guard time to decide, which that must not use.
+        bool SlowClone()
+        {
+            Volatile.Write(ref free, 0);
+            Assert.True(paused.Task.Wait(TimeSpan.FromMinutes(1)));
+            Assert.False(recheck.Wait(TimeSpan.FromMilliseconds(300)));
+            Volatile.Write(ref free, 100);
+            return true;
+        }
+    }
+
     [Theory]
     [InlineData(3000, 20_000, 0, true)]
     [InlineData(3000, 20_000, 1000, false)]

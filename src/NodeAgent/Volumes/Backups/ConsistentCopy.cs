@@ -39,7 +39,7 @@ sealed class ConsistentCopy : IDisposable
         _sender = new(source, bytes, clock)
         {
             Tracker = _tracker,
-            TryReflink = guard is null ? null : _receiver.TryReflink,
+            TryReflink = guard is null ? null : entry => guard.Clone(() => _receiver.TryReflink(entry)),
         };
     }
 

@@ -19,6 +19,7 @@ sealed class SpaceGuard(
 
     readonly CancellationTokenSource _tripped = new();
     readonly SemaphoreSlim _copyInUse = new(1);
+    readonly Lock _cloning = new();
 
     /// <summary>Runs the backup and deletes the copy.</summary>
     /// <returns>False if the backup was cancelled for lack of space.</returns>
@@ -76,6 +77,13 @@ sealed class SpaceGuard(
         throw new OperationCanceledException(_tripped.Token);
     }
 
+    /// <summary>XFS reserves an extent's size while it clones it, which must not be taken for a shortage.</summary>
+    public bool Clone(Func<bool> reflink)
+    {
+        lock (_cloning)
+            return reflink();
+    }
+
     public void Dispose()
     {
         _tripped.Dispose();
@@ -123,7 +131,8 @@ sealed class SpaceGuard(
     bool IsShortAfterFlush()
     {
         copy.Flush();
-        return freeBytes() < floorBytes;
+        lock (_cloning)
+            return freeBytes() < floorBytes;
     }
 
     async Task FreeCopyAsync()
