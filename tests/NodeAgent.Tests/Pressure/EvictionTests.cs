@@ -38,6 +38,9 @@ public sealed class EvictionTests
         agent.Control.Want(later);
         await agent.Control.UntilAsync(later, s => s.Reason == "Evicted", "evicted, too");
         Assert.Equal(PodPhase.Running, agent.Control.StatusOf(modest)?.Phase);
+        await Eventually.HoldsAsync(
+            () => Pods.Leftovers.ProcessesOf(agent).SequenceEqual(PodCgroups.Processes($"{agent.Options.CgroupRoot}/{modest.Metadata.Uid}").Order()),
+            "nothing of the evicted pods runs");
     }
 
     [Fact]
