@@ -22,7 +22,7 @@ sealed class Places(StoreProcesses cluster, Trial trial)
             Failpoint.Rebuilding or Failpoint.RebuildCleared or Failpoint.Rebuilt => await StartedAnewAsync(text, victim => _members.DamageAsync(victim, _random)),
             Failpoint.SnapshotReceiving or Failpoint.SnapshotReceived or Failpoint.SnapshotLoading => await StartedAnewAsync(text, LeaveBehindAsync),
             Failpoint.Truncating or Failpoint.TruncationMarked or Failpoint.Truncated or Failpoint.Erased => await BroughtAsync(text, leads: true, DeposeAsync),
-            Failpoint.SnapshotSending => await BroughtAsync(text, leads: true, SendSnapshotAsync),
+            Failpoint.SnapshotSending => await SendSnapshotAsync(text),
             Failpoint.Voting or Failpoint.Voted => await BroughtAsync(text, leads: false, ElectAsync),
             Failpoint.MembersChanging or Failpoint.MembersSaved or Failpoint.MembersChanged => await BroughtAsync(text, leads: true, ReplaceAnotherAsync),
             Failpoint.BackupWritten => await BroughtAsync(text, leads: true, victim => victim.AskAsync("backup", cluster["backup"])),
@@ -69,18 +69,17 @@ sealed class Places(StoreProcesses cluster, Trial trial)
 
     /// <summary>What a member comes to when something is done. When an election has come in between and it did not, it is done again.</summary>
     Task<StoreProcess> BroughtAsync(string text, bool leads, Func<StoreProcess, Task> bring) => Eventually.GetAsync(
-        async () =>
-        {
-            var victim = leads ? await cluster.LeaderAsync() : await FollowerAsync();
-            var before = Count(victim, text);
-            await victim.AskAsync("fail", text);
-            await bring(victim);
-            foreach (var member in cluster.All) await trial.HealAsync(member);
-            await victim.AskAsync("spare");
-            return Count(victim, text) > before ? victim : null;
-        },
-        text,
-        trial.Known);
+        async () => await TryBringAsync(text, leads ? await cluster.LeaderAsync() : await FollowerAsync(), bring), text, trial.Known);
+
+    async Task<StoreProcess?> TryBringAsync(string text, StoreProcess victim, Func<StoreProcess, Task> bring)
+    {
+        var before = Count(victim, text);
+        await victim.AskAsync("fail", text);
+        await bring(victim);
+        foreach (var member in cluster.All) await trial.HealAsync(member);
+        await victim.AskAsync("spare");
+        return Count(victim, text) > before ? victim : null;
+    }
 
     /// <summary>The leader hangs until a follower has heard of a new term.</summary>
     async Task ElectAsync(StoreProcess follower)
@@ -93,13 +92,20 @@ sealed class Places(StoreProcesses cluster, Trial trial)
         leader.Continue();
     }
 
-    async Task SendSnapshotAsync(StoreProcess leader)
-    {
-        var behind = Another(leader);
-        await LeaveBehindAsync(behind);
-        await behind.StartAsync();
-        await trial.HealAsync(behind);
-    }
+    /// <summary>Arms the leader only once a member is left behind: it may send a snapshot to the third one at any time, and two stopped members are no quorum.</summary>
+    Task<StoreProcess> SendSnapshotAsync(string text) => Eventually.GetAsync(
+        async () =>
+        {
+            var behind = await FollowerAsync();
+            await LeaveBehindAsync(behind);
+            return await TryBringAsync(text, await cluster.LeaderAsync(), async _ =>
+            {
+                await behind.StartAsync();
+                await trial.HealAsync(behind);
+            });
+        },
+        text,
+        trial.Known);
 
     Task ReplaceAnotherAsync(StoreProcess leader) => _members.ReplaceAsync(Another(leader), (verb, port) => Eventually.HoldsAsync(
         async () =>
