@@ -23,6 +23,9 @@ usage: ./bench.sh [NAME]     measures, prints a table and writes artifacts/bench
   faults [NAME ...]
             the fault catalogue: does `orch status` name each fault and its cause? Evidence goes to artifacts/faults
             (root; SHORT=1 only checks each injection and undo; ORCH_PROGRAMS=DIR for another build, also for the next two)
+  neighbours
+            20 mistakes beside a site with PostgreSQL, on one and on three machines of 2 GiB; 2,000 sites with certificates
+            (root; MACHINES="1 3"; MISTAKES=A,B for only those; ORCH_PROGRAMS=DIR for another build)
   quiet     deploys, drains, reboots, an upgrade and scanners must send no alert   (root; MINUTES=20)
   self-tests
             an idle agent's CPU and memory beside a baseline's; its probes with 4 and 8 nodes   (root; BASELINE=DIR, or the last release)
@@ -56,7 +59,7 @@ usage: ./bench.sh [NAME]     measures, prints a table and writes artifacts/bench
             of workloads: replicas, agents, churn, cold-starts; or all
   packing   how much of generated demands is placed, beside first fit, best fit, dot product and FGD   (SCALE=0.6 SEEDS=10;
             OPENB=DIR adds Alibaba's GPU trace from the CSV files there)
-  all       all of them but the races, the chaos, the game day, faults, quiet, self-tests, year and soak (the default)
+  all       all of them but the races, the chaos, the game day, faults, neighbours, quiet, self-tests, year and soak (the default)
 TEXT
 }
 source eng/install.sh
@@ -123,6 +126,11 @@ images() {
   dotnet run --project bench/Images -c Release -- "$PWD/artifacts/bench/images.json" "${ROUNDS:-5}"
 }
 volumes() { need postgresql tzdata restic btrfs-progs e2fsprogs busybox-static iproute2 nftables netbase curl util-linux; need_dotnet; need_conda conda-s3 seaweedfs=4; ./build.sh; bench/volumes.sh; }
+neighbours() {
+  need postgresql tzdata e2fsprogs busybox-static iproute2 nftables netbase curl jq util-linux; need_dotnet; need_test_programs kubectl
+  [ -n "${ORCH_PROGRAMS:-}" ] || ./build.sh
+  bench/neighbours.sh
+}
 service() { need nginx wrk busybox-static nftables netbase iproute2 procps; need_dotnet; ./build.sh; bench/service.sh; }
 load() {
   need iproute2 nftables netbase busybox-static curl openssl util-linux gcc libc6-dev; need_dotnet; ./build.sh
@@ -171,6 +179,7 @@ case "${1:-all}" in
   wan) wan ;;
   gameday) gameday ;;
   faults) shift; faults "$@" ;;
+  neighbours) neighbours ;;
   quiet) quiet ;;
   self-tests) self_tests ;;
   year) long_run year ;;

@@ -3,18 +3,13 @@ using System.Diagnostics;
 namespace Orchestrator.Bench;
 
 /// <summary>Processes that only use the CPU. They end by themselves when this one does.</summary>
-sealed class BusyLoops(int count, int nice = 0) : IDisposable
+sealed class BusyLoops(int count) : IDisposable
 {
     readonly List<Process> _loops =
     [
         .. Enumerable
             .Range(0, count)
-            .Select(_ =>
-                Process.Start(
-                    "nice",
-                    ["-n", $"{nice}", "sh", "-c", $"while kill -0 {Environment.ProcessId}; do :; done"]
-                )
-            ),
+            .Select(_ => Process.Start("sh", ["-c", $"while kill -0 {Environment.ProcessId}; do :; done"])),
     ];
 
     public void Dispose()

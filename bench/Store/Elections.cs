@@ -13,9 +13,6 @@ static class Elections
 {
     const int Terminate = 15;
 
-    /// <summary>The nice value that has a tenth of the servers' CPU weight, as other services have beside our units.</summary>
-    const int BelowUnits = 10;
-
     /// <summary>Writes start at this rate whether or not earlier ones have ended, so no client timeout is measured.</summary>
     static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
 
@@ -39,12 +36,13 @@ static class Elections
             new(etcd.LeaderAsync, etcd.Signal, etcd.WaitForExitAsync, etcd.Restart, each => WriteAsync(etcd, each)),
         ];
         List<Result> results = [];
-        (string, int)[] faults = [("killed", OrchdServers.Kill), ("hung", OrchdServers.Stop), ("restarted", Terminate)];
-        foreach (var (loops, nice) in ((int, int)[])[(0, 0), (12, 0), (12, BelowUnits)])
+        foreach (var loops in (int[])[0, 12])
         {
-            using BusyLoops busy = new(loops, nice);
-            var load = nice == 0 ? $"{loops} busy loops" : $"{loops} busy loops at nice {nice}";
-            foreach (var (name, signal) in nice == 0 ? faults : faults[^1..])
+            using BusyLoops busy = new(loops);
+            foreach (
+                var (name, signal) in ((string, int)[])
+                    [("killed", OrchdServers.Kill), ("hung", OrchdServers.Stop), ("restarted", Terminate)]
+            )
             {
                 List<double>[] gaps =
                 [
@@ -53,12 +51,11 @@ static class Elections
                 ];
                 for (var round = 0; round < rounds * stores.Length; round++)
                     gaps[round % 2].Add(await GapAsync(stores[round % 2], signal));
-                Console.WriteLine($"leader {name}, {load}: {Listed(gaps[0])}; etcd {Listed(gaps[1])}");
                 foreach (var percentile in (int[])[50, 99])
                 {
                     var (own, peer) = (Percentile(gaps[0], percentile), Percentile(gaps[1], percentile));
                     var goal = signal == Terminate ? Timeout.TotalSeconds / 2 : peer;
-                    results.Add(new($"leader {name}, {load}, p{percentile}", own, "s", peer, goal));
+                    results.Add(new($"leader {name}, {loops} busy loops, p{percentile}", own, "s", peer, goal));
                 }
             }
         }
@@ -143,8 +140,6 @@ static class Elections
         );
 
     static DateTime Deadline() => DateTime.UtcNow + (Timeout / 2);
-
-    static string Listed(List<double> gaps) => string.Join(' ', gaps.Select(gap => $"{gap:0.00}"));
 
     static double Percentile(List<double> values, int percentile) =>
         values.Order().ElementAt((int)Math.Ceiling(percentile * values.Count / 100.0) - 1);

@@ -81,14 +81,14 @@ sealed class MemoryGuard(ClusterStore store, OutcomeLog outcomes, ControlPlaneOp
         }
     }
 
-    /// <summary>A leader with followers never pauses: that would stall every write, and could cost an election.</summary>
-    internal static bool MayCompact(long heapBytes, bool isSoleMember, bool isLeader) =>
-        isSoleMember ? heapBytes < MaxCompactedBytes : !isLeader && heapBytes < MaxCompactedFollowerBytes;
+    /// <summary>A server that the quorum needs never pauses: that would stall every write, or an election.</summary>
+    internal static bool MayCompact(long heapBytes, bool isSoleMember, bool isSpare) =>
+        isSoleMember ? heapBytes < MaxCompactedBytes : isSpare && heapBytes < MaxCompactedFollowerBytes;
 
     void Collect()
     {
         var started = clock.GetTimestamp();
-        var compacts = MayCompact(GC.GetTotalMemory(false), store.IsSoleMember, store.IsLeader);
+        var compacts = MayCompact(GC.GetTotalMemory(false), store.IsSoleMember, store.IsSpare);
         GC.Collect(
             GC.MaxGeneration,
             compacts ? GCCollectionMode.Aggressive : GCCollectionMode.Forced,

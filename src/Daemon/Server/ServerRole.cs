@@ -26,6 +26,7 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
     PeerClients? _peers;
     ServerCertificate? _certificate;
     Parts? _opened;
+    ElectionWarmUpTask? _warmUp;
 
     public bool HasLeader => Opened.Store.Leader is not null;
 
@@ -34,7 +35,7 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
     public bool MayPause =>
         IsSoleMember
         || (
-            !Opened.Store.IsLeader
+            Opened.Store.IsSpare
             && settings.Timing.ElectionTimeout > ClusterTiming.Stall
             && ServerFeatures.AllHave(Opened.Store.Current, ServerFeatures.SlowHeartbeats)
         );
@@ -102,7 +103,9 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
         );
         _peers = new(membership.Files, settings.Timing);
         Gate gate = new(membership.Files, logs);
-        _opened = new(await OpenStoreAsync(membership, gate, _peers, agent, token), _peers, gate, membership);
+        var options = StoreSettings.Of(settings, new ServerTls(gate, "Raft"), membership.HasJoined);
+        _opened = new(await OpenStoreAsync(membership, options, _peers, agent, token), _peers, gate, membership);
+        _warmUp = new(_opened.Store, options, settings.RunDirectory, logs.CreateLogger("orchd"));
         _certificate.Store = _opened.Store;
         _certificate.Update(); // after the store, which rejects a start at a wrong address
     }
@@ -169,7 +172,14 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
         );
     }
 
-    public void Map(WebApplication app) => app.MapControlPlane();
+    public void Map(WebApplication app)
+    {
+        app.MapControlPlane();
+
+        // Saving it stalls the process. Once this server is up, the next one of a rolling restart may stop.
+        if (!IsSoleMember)
+            app.Lifetime.ApplicationStarted.Register(_profile.Save);
+    }
 
     public Task PrintJoinCommandsAsync(IServiceProvider services, CancellationToken token) =>
         JoinCommands.PrintAsync(settings, services.GetRequiredService<ClusterAuthority>(), token);
@@ -186,7 +196,11 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
     [LoggerMessage(2006, LogLevel.Information, "No other server has taken over as the leader yet; stopping anyway")]
     static partial void LogNoSuccessor(ILogger log);
 
-    public ValueTask CloseAsync() => Opened.Store.DisposeAsync();
+    public async ValueTask CloseAsync()
+    {
+        await (_warmUp?.DisposeAsync() ?? default);
+        await Opened.Store.DisposeAsync();
+    }
 
     public void Dispose()
     {
@@ -209,13 +223,12 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
 
     async Task<ClusterStore> OpenStoreAsync(
         Membership membership,
-        Gate gate,
+        StoreOptions options,
         PeerClients peers,
         AgentHost? agent,
         CancellationToken token
     )
     {
-        var options = StoreSettings.Of(settings, new ServerTls(gate, "Raft"), membership.HasJoined);
         if (ClusterStore.IsNew(options))
             options = await StoreMembership.EnterAsync(membership, settings, options, peers, token);
         else if (agent is not null)

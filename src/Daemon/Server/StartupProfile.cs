@@ -17,13 +17,14 @@ sealed class StartupProfile : IDisposable
     {
         ProfileOptimization.SetProfileRoot(runDirectory);
         ProfileOptimization.StartProfile("startup.profile");
-        // Starting no profile writes the current one, which otherwise happens only at a clean exit.
-        _end = TimeProvider.System.CreateTimer(
-            _ => ProfileOptimization.StartProfile(null),
-            null,
-            Recorded,
-            Timeout.InfiniteTimeSpan
-        );
+        _end = TimeProvider.System.CreateTimer(_ => Save(), null, Recorded, Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>Ends the recording. Starting no profile writes the current one, which otherwise happens only at a clean exit.</summary>
+    public void Save()
+    {
+        _end.Dispose();
+        ProfileOptimization.StartProfile(null);
     }
 
     public void Dispose() => _end.Dispose();

@@ -46,8 +46,14 @@ public sealed partial class RaftStateLog : IElections
         }
     }
 
+    /// <summary>Completes once there is another member.</summary>
+    internal Task HasPeers => _growing.Task;
+
     /// <summary>Whether this member leads, and the others that respond are a majority.</summary>
     internal bool HasSuccessor => Self.Equals(Leader) && IsMajority(Others.Count(IsUp));
+
+    /// <summary>Whether this member follows, and a leader and all other members respond.</summary>
+    internal bool IsSpare => Leader is { } leader && !leader.Equals(Self) && Others.All(IsUp);
 
     // Once its first entry is committed, a leader's rounds wait for a majority only.
     bool IElections.CanSkip(EndPoint member) =>
@@ -55,13 +61,22 @@ public sealed partial class RaftStateLog : IElections
         && Others.Any(each => each.EndPoint.Equals(member) && !IsUp(each))
         && IsMajority(_cluster.Members.Count(IsUp));
 
+    void IElections.PreVoteGranted() =>
+        _campaign.Yield((Members.TakeWhile(each => !each.Equals(Self)).Count() + 1.0) / (Members.Count + 1));
+
     void IElections.LeaderResigned()
     {
         if (Leader is not { } leader || leader.Equals(Self) || !_succeeding.IsCompleted)
             return;
         _followed = null; // it has not fallen silent
+        CampaignNow(Members.Where(each => !each.Equals(leader)).TakeWhile(each => !each.Equals(Self)).Count());
+    }
+
+    /// <summary>Campaigns without waiting for the election timeout, after the members of a lower rank.</summary>
+    internal void CampaignNow(int rank)
+    {
         LibraryTimers.ForgetLeader(_cluster);
-        _campaign.Succeed(Members.Where(each => !each.Equals(leader)).TakeWhile(each => !each.Equals(Self)).Count());
+        _campaign.Succeed(rank);
         _succeeding = TryAsync(LibraryTimers.ExpireAsync(_cluster, _options.ElectionTimeoutLower, _closing.Token));
     }
 

@@ -174,7 +174,10 @@ public sealed partial class RaftStateLog : IStateLog
             if (!lost.IsCancellationRequested)
             {
                 // A leader whose log failed goes on believing in itself until another one calls.
-                return new Leadership(term, CancellationTokenSource.CreateLinkedTokenSource(lost, _broken.Token).Token);
+                // The library cancels inside its transition, which must not wait for the leader's loops to unwind.
+                var ended = new CancellationTokenSource();
+                CancellationTokenSource.CreateLinkedTokenSource(lost, _broken.Token).Token.Register(() => _ = ended.CancelAsync());
+                return new Leadership(term, ended.Token);
             }
 
             // The library has not yet noticed what we have.

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using DotNext.Net.Cluster.Consensus.Raft;
 
 namespace Orchestrator.Store.Raft;
 
@@ -131,6 +132,16 @@ sealed class AskingStream(Stream inner, MessageTimeouts timeouts, MemberPatience
         await base.WriteAsync(buffer, token);
     }
 
+    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+        _kind == MessageTimeouts.PreVote ? ReadLaterAsync(buffer, cancellationToken) : base.ReadAsync(buffer, cancellationToken);
+
+    async ValueTask<int> ReadLaterAsync(Memory<byte> buffer, CancellationToken token)
+    {
+        var read = await base.ReadAsync(buffer, token);
+        await campaign.WaitToCountAsync(token);
+        return read;
+    }
+
     protected override TimeSpan? BeforeRead() => Limit;
 
     protected override void AfterRead(byte first)
@@ -161,13 +172,19 @@ sealed class AskedStream(Stream inner, MessageTimeouts timeouts, IElections elec
 
     TimeSpan Limit => Timeouts.Of(_kind) + (roundTrip() * MessageTimeouts.RetransmitRoundTrips);
 
+    // The response to a pre-vote is a term of eight bytes, and the result.
+    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        if (_kind == MessageTimeouts.PreVote && buffer.Span is [.., (byte)PreVoteResult.Accepted]) elections.PreVoteGranted();
+        return base.WriteAsync(buffer, cancellationToken);
+    }
+
     protected override TimeSpan? BeforeRead() => _asked ? Limit : null;
 
     protected override void AfterRead(byte first)
     {
         if (_asked) return;
         (_kind, _asked) = (first, true);
-        if (first == MessageTimeouts.PreVote) elections.Campaign.Yield();
         if (first == MessageTimeouts.Resign) elections.LeaderResigned(); // DotNext's followers ignore this request
     }
 

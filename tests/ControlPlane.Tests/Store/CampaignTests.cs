@@ -24,14 +24,34 @@ public sealed class CampaignTests
     }
 
     [Fact]
-    public async Task A_member_yields_once_to_another_that_asks_first()
+    public async Task A_member_yields_once_in_a_timeout_to_another_that_asks_first()
     {
         var waiting = Wait();
         _time.Advance(Milliseconds(100));
-        _campaign.Yield();
+        _campaign.Yield(place: 0.25);
         _time.Advance(Milliseconds(50));
-        _campaign.Yield();
-        await EndsAfterAsync(200, waiting, Wait());
+        _campaign.Yield(place: 0.25);
+        await EndsAfterAsync(700, Wait());
+        await waiting.WaitAsync(TimeSpan.FromMinutes(1));
+    }
+
+    [Fact]
+    public async Task A_member_yields_although_its_own_timeout_ends_later()
+    {
+        _campaign.Yield(place: 0.25);
+        _time.Advance(Milliseconds(50));
+        await EndsAfterAsync(700, Wait());
+    }
+
+    [Theory]
+    [InlineData(0.2, 150)]
+    [InlineData(0.8, 600)]
+    public async Task Members_whose_pre_votes_cross_count_them_in_turn(double place, int milliseconds)
+    {
+        await EndsAfterAsync(200, Wait());
+        Assert.True(_campaign.WaitToCountAsync(default).IsCompletedSuccessfully);
+        _campaign.Yield(place);
+        await EndsAfterAsync(milliseconds, _campaign.WaitToCountAsync(default));
     }
 
     [Fact]

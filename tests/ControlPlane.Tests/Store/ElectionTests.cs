@@ -43,6 +43,45 @@ public sealed class ElectionTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Followers_that_campaign_at_the_same_moment_do_not_split_the_vote()
+    {
+        // A split vote would take a timeout to repair. The first member yields for a share of it, and the second for more.
+        var timeout = TimeSpan.FromSeconds(24);
+        for (var index = 0; index < 2; index++)
+            await OpenAsync(Options(index, _endpoints[..3], timeout) with { Join = false });
+        foreach (var member in _members.Values)
+            member.Log.CampaignNow(rank: 0);
+
+        await Eventually.HoldsAsync(() => _members.Values.All(each => each.Log.Leader is not null), "a leader");
+        Assert.All(_members.Values, each => Assert.Equal(1, each.Log.Term));
+    }
+
+    [Fact]
+    public async Task The_warm_up_elects_its_leaders_and_leaves_nothing()
+    {
+        var directory = Directory.CreateDirectory(_temp["warm-up"]);
+        await File.WriteAllTextAsync(Path.Combine(directory.FullName, "0"), "left by a server that was killed");
+        var server = Options(0, _endpoints[..1], Soon).WithTiming(new() { ElectionTimeout = Soon * 10 });
+        using CancellationTokenSource patience = new(Never);
+        await ElectionWarmUp.RunAsync(server, directory.FullName, patience.Token);
+        Assert.False(Directory.Exists(directory.FullName));
+    }
+
+    [Fact]
+    public async Task A_follower_is_spare_only_while_all_members_respond()
+    {
+        for (var index = 0; index < 3; index++)
+            await OpenAsync(Options(index, _endpoints[..3], Soon) with { Join = false });
+        await Eventually.HoldsAsync(() => _members.Values.Count(each => each.Log.IsSpare) == 2, "two spare followers");
+
+        await CloseAsync(0);
+        await Eventually.HoldsAsync(
+            () => _members.Values.All(each => each.Log is { IsSpare: false, Leader: not null }),
+            "a leader, and no spare follower"
+        );
+    }
+
+    [Fact]
     public async Task A_member_that_is_down_is_skipped_only_while_the_others_are_a_majority()
     {
         // The second takes the first for a stranger and refuses its votes, so the first stays a follower.
