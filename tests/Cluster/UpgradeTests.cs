@@ -16,9 +16,12 @@ public sealed class UpgradeTests
     [Fact]
     public async Task Servers_are_upgraded_and_taken_back_one_by_one_with_either_release_leading_and_no_write_request_or_container_is_lost()
     {
-        await using var cluster = await TestCluster.StartAsync(Earlier, 3, ["--node-lease", "90"]); // longer than a start is waited for: no pod has a reason to move
+        await using var cluster = await TestCluster.StartAsync(Earlier, 3, []);
         await cluster.ApplyAsync(Given.Site("staying", replicas: 3));
-        await cluster.ApplyAsync(Given.StatefulSet("stateful", replicas: 2, version: "1")); // fenced only if an agent is away for longer than the lease
+
+        // The earlier release's own elections can outlast its fence. FenceUpgradeTests upgrades fenced pods.
+        const string Template = "    metadata:\n", Unfenced = "      annotations: {node.orchestrator/automatic-failover: 'false'}\n";
+        await cluster.ApplyAsync(Given.StatefulSet("stateful", replicas: 2, version: "1").Replace(Template, Template + Unfenced, StringComparison.Ordinal));
         await cluster.ApplyAsync(Given.DaemonSet("everywhere"));
         await PodView.ReadyAsync(cluster, "staying", 3);
         await PodView.ReadyAsync(cluster, "stateful", 2);
