@@ -20,7 +20,7 @@ sealed partial class Fleet
     readonly Dictionary<string, Constraint> _constraints = new(StringComparer.Ordinal);
     readonly Dictionary<string, Policy> _policies = new(StringComparer.Ordinal);
     readonly Signature _signature = new();
-    readonly bool _hasCri;
+    readonly bool _hasCri, _hasMemoryPressure;
 
     public IReadOnlyList<Term> Terms => _terms;
 
@@ -239,8 +239,10 @@ sealed partial class Fleet
     Places PlacesOf(string text, string key, Func<int, bool>? included) =>
         _places.TryGetValue(text, out var known) ? known : _places[text] = new Places(_places.Count, key, this, included);
 
-    static void AddTolerations(Signature signature, PodSpec spec)
+    void AddTolerations(Signature signature, PodSpec spec)
     {
+        // All but BestEffort pods tolerate memory pressure without saying so.
+        if (_hasMemoryPressure) signature.Add(Quality.Of(spec) == QosClass.BestEffort ? 0 : 1);
         signature.Add(spec.Tolerations.Count);
         foreach (var each in spec.Tolerations) signature.Add(each.Key).Add((long)each.Operator).Add(each.Value).Add(each.Effect is { } effect ? (long)effect : -1);
     }

@@ -31,6 +31,7 @@ sealed partial class Fleet
         InOrder = [.. Enumerable.Range(0, Nodes.Count)];
         HasPreferredTaints = Nodes.Any(node => node.Spec.Taints.Any(taint => taint.Effect == TaintEffect.PreferNoSchedule));
         _hasCri = Nodes.Any(node => node.UsesCri());
+        _hasMemoryPressure = Nodes.Any(node => node.Taints().Any(taint => taint.Key == NodeConditions.MemoryTaint));
         HasImages = Nodes.Any(node => node.Status.Images.Count > 0);
         Stride = Amounts.Count + SpareColumns;
         Allocatable = new long[Nodes.Count * Stride];
