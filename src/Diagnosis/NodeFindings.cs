@@ -24,7 +24,13 @@ static class NodeFindings
                 || (node.IsReady() && !diagnoser.Outcomes.From(Checks.Disk, node.Name).Any())
             )
             .ToList();
-        string[] details = [.. alarms.Select(each => $"{each.Type}: {each.Message ?? each.Reason}")];
+        string[] details =
+        [
+            .. alarms.Select(each => $"{each.Type}: {each.Message ?? each.Reason}"),
+            .. alarms.Exists(each => NodeConditions.Pressures.Contains(each.Type))
+                ? Outcomes.Reporters.PressureCauses(diagnoser, node.Name)
+                : [],
+        ];
         // These name their cause and remedy. What a node that is down last said of its peers is outdated.
         var cause = alarms.Find(each =>
             HostConditions.Has(each.Type) && (node.IsReady() || each.Type != HostConditions.PeersUnreachable)

@@ -141,7 +141,10 @@ public sealed class LimitTests
     public async Task One_watch_too_many_is_rejected_until_another_ends()
     {
         await using var server = await TestApiServer.StartAsync();
-        var taken = Enumerable.Range(1, WatchSlots.Limit - 1).Select(_ => server.Pipeline.Watches.Take()).ToList();
+        var taken = Enumerable
+            .Range(1, WatchSlots.Limit - 1)
+            .Select(each => server.Pipeline.Watches.Take($"user-{each % 2}"))
+            .ToList();
         using (await server.Api.WatchAsync($"{ConfigMaps}?watch=true"))
             Assert.Equal(429, (await server.Api.SendAsync("GET", $"{ConfigMaps}?watch=true")).Code);
         await Eventually.HoldsAsync(

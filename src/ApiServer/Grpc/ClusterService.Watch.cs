@@ -17,7 +17,7 @@ public sealed partial class ClusterService
         try
         {
             var wanted = AuthorizedFilter(context, "watch", request.Kind, request.Namespace, request.Selector, request.FieldSelector);
-            using var slot = pipeline.Watches.Take();
+            using var slot = pipeline.Watches.Take(context.User().Name);
             context.User().Audit?.Write(200, isComplete: false);
             var after = request.AfterRevision;
             if (after == 0)

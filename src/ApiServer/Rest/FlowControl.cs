@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.ApiServer.Access;
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Outcomes;
 using Orchestrator.Store;
 using Orchestrator.Store.Memory;
 
@@ -12,7 +13,8 @@ namespace Orchestrator.ApiServer.Rest;
 /// Limits the requests in flight, for each client and for the server. A client that floods or stops reading waits in its
 /// own queue, and leaves the threads to other clients and to heartbeats.
 /// </summary>
-public sealed class FlowControl(ClusterStore? store = null) : IDisposable
+public sealed class FlowControl(ClusterStore? store = null, OutcomeLog? outcomes = null, TimeProvider? clock = null)
+    : IDisposable
 {
     public const int ClientInFlight = 16;
 
@@ -28,6 +30,7 @@ public sealed class FlowControl(ClusterStore? store = null) : IDisposable
 
     const int LargeBodyBytes = 64 << 10;
 
+    readonly RequestRates? _rates = outcomes is null ? null : new(outcomes, clock ?? TimeProvider.System);
     readonly FairLimiter _large = new(store?.Memory?.LargeRequests ?? ServerInFlight);
     readonly ConcurrencyLimiter _server = Limiter(ServerInFlight, ServerInFlight);
     readonly Dictionary<string, (ConcurrencyLimiter Limiter, int Users)> _clients = [];
@@ -35,6 +38,7 @@ public sealed class FlowControl(ClusterStore? store = null) : IDisposable
     /// <exception cref="ApiException">429.</exception>
     public async Task RunAsync(HttpContext http, Caller caller, Func<Task> serve)
     {
+        _rates?.Count(caller.Name);
         var client = $"rest {ClientOf(http, caller)}";
         var limiter = Join(client, ClientQueued);
         try
@@ -57,6 +61,7 @@ public sealed class FlowControl(ClusterStore? store = null) : IDisposable
     /// <summary>For unary gRPC calls, which wait until their own deadline: released clients do not retry a 429.</summary>
     public async Task QueueAsync(HttpContext http, Caller caller, Func<Task> serve)
     {
+        _rates?.Count(caller.Name);
         var client = $"grpc {ClientOf(http, caller)}";
         var limiter = Join(client, int.MaxValue);
         try

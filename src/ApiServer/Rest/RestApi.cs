@@ -109,7 +109,7 @@ sealed partial class RestApi(
             caller.Audit?.Write(http.Response.StatusCode, isComplete: false);
             return Task.CompletedTask;
         });
-        return pipeline.Watches.Take();
+        return pipeline.Watches.Take(caller.Name);
     }
 
     static Task FailAsync(HttpContext http, ApiException failure)

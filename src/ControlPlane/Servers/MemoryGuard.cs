@@ -1,6 +1,9 @@
 using Microsoft.Extensions.Hosting;
 using Orchestrator.Contracts.Outcomes;
+using Orchestrator.Model;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.Outcomes;
+using Orchestrator.Model.State;
 using Orchestrator.ServerCore;
 using Orchestrator.Store;
 using Orchestrator.Store.Memory;
@@ -22,10 +25,13 @@ sealed class MemoryGuard(ClusterStore store, OutcomeLog outcomes, ControlPlaneOp
     const long MaxCompactedBytes = 512 << 20,
         MaxCompactedFollowerBytes = 128 << 20;
 
+    const long MinNotableBytes = 64 << 20;
+
     /// <summary>Collections take at most a tenth of the time.</summary>
     const int RestPerPause = 10;
 
     (long At, TimeSpan Pause) _collected;
+    long _measuredAt;
     long _heapBytes;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -37,6 +43,7 @@ sealed class MemoryGuard(ClusterStore store, OutcomeLog outcomes, ControlPlaneOp
             {
                 (allocated, readAt) = (GC.GetTotalAllocatedBytes(), clock.GetTimestamp());
                 Check(budget);
+                NameLargest(budget);
             }
 
             await Task.Delay(isBusy ? Busy : Idle, clock, stoppingToken);
@@ -80,6 +87,32 @@ sealed class MemoryGuard(ClusterStore store, OutcomeLog outcomes, ControlPlaneOp
             outcome.Failed(ErrorText.Of(failure));
         }
     }
+
+    // Before there is pressure, because the pods lose that memory too.
+    void NameLargest(MemoryBudget budget)
+    {
+        if (GC.GetTotalMemory(false) < budget.Limit / 4 || clock.GetElapsedTime(_measuredAt) < MaxReadingAge)
+            return;
+        _measuredAt = clock.GetTimestamp();
+        if (LargestIn(store.Current, long.Max(MinNotableBytes, budget.Limit / 8)) is { } largest)
+            outcomes.For(DependencyChecks.StateSize, retention: 3 * MaxReadingAge).Failed(largest);
+    }
+
+    /// <summary>Names the objects of one kind and namespace that take most memory, judged by one of them.</summary>
+    internal static string? LargestIn(ClusterState state, long minBytes) =>
+        state
+            .Objects.Keys.SelectMany(state.All<Resource>)
+            .GroupBy(each => (each.Kind, each.Namespace))
+            .Select(same => (same.Key, Count: same.Count(), Bytes: (long)same.Count() * SizeOfMiddle(same)))
+            .Where(each => each.Bytes >= minBytes)
+            .OrderByDescending(each => each.Bytes)
+            .Select(top =>
+                $"{top.Count} of kind {top.Key.Kind}{(top.Key.Namespace is "" ? "" : $" in namespace {top.Key.Namespace}")} "
+                + $"have about {top.Bytes >> 20} MiB"
+            )
+            .FirstOrDefault();
+
+    static int SizeOfMiddle(IEnumerable<Resource> same) => ModelJson.Encode(same.ElementAt(same.Count() / 2)).Length;
 
     /// <summary>A server that the quorum needs never pauses: that would stall every write, or an election.</summary>
     internal static bool MayCompact(long heapBytes, bool isSoleMember, bool isSpare) =>

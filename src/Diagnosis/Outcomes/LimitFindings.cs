@@ -68,7 +68,7 @@ public static class LimitFindings
             "reuse connections, or widen the sysctl net.ipv4.ip_local_port_range"
         ),
         new(ApiWatches, "API watches", 85, "stop the client that leaks watches, or spread clients over the servers"),
-        new(IngressConnections, "ingress connections", 85, "spread clients over more ingresses"),
+        new(IngressConnections, "ingress connections", 85, "raise --ingress-memory, or add ingresses"),
         new(RegistryQuota, "quota", RegistryPercent, RegistryAdvice, Registry),
         new(RegistryEntries, "entries", 80, Prune, Registry),
         new(PodSlots, "pod slots", 90, "add a node, or run fewer pods", ServerFindings.Cluster),
@@ -148,6 +148,13 @@ public static class LimitFindings
             AlertName = AlertNames.LimitNear,
             InProgress = outcome.UsedPercent < threshold || hasOwnAlert,
             Advice = rule.Advice,
+            Details = rule.Check switch
+            {
+                Memory => [.. Reporters.PressureCauses(diagnoser, outcome.Reporter, "memory")],
+                MachinePids => [.. Reporters.PressureCauses(diagnoser, outcome.Reporter, "pids")],
+                ApiWatches when outcome.Message.Length > 0 => [outcome.Message],
+                _ => [],
+            },
         };
     }
 

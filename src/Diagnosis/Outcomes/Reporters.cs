@@ -16,6 +16,15 @@ static class Reporters
     public static ResourceKey KeyOf(Diagnoser diagnoser, Outcome outcome) =>
         NodeOf(diagnoser, outcome)?.Key ?? new(MachineKind, "", outcome.Reporter);
 
+    /// <summary>Who uses what a node is short of.</summary>
+    /// <param name="resource">Empty for all.</param>
+    public static IEnumerable<string> PressureCauses(Diagnoser diagnoser, string node, string resource = "") =>
+        diagnoser
+            .Outcomes.From(Checks.PressureCause, node)
+            .Where(each => each.Target.StartsWith(resource, StringComparison.Ordinal))
+            .Select(each => each.Message)
+            .Order(StringComparer.Ordinal);
+
     /// <summary>Without those of a node that is down, which has its own finding.</summary>
     public static IEnumerable<Outcome> Live(Diagnoser diagnoser, string check) =>
         diagnoser

@@ -63,6 +63,7 @@ static class TaskFindings
         new(OtlpExport, "the OTLP export fails", "check the receiver, --otlp-endpoint and OTEL_EXPORTER_OTLP_HEADERS"),
         new(OtlpLoss, "the OTLP export dropped data", "see the receiver's log and its limits", MinFailures: 1),
         new(ServerMemory, "it is short of memory", "add memory, move pods off it, or delete unused objects"),
+        new(StateSize, "stored objects take much of its memory", "delete them, or add memory", MinFailures: 1),
         new(AuditLog, "audit events are lost", FixDisk, MinFailures: 2),
         new(AccessLog, "access log lines are lost", FixDisk),
         new(StateFiles, "its state can't be saved or read", FixDisk),
@@ -78,6 +79,26 @@ static class TaskFindings
         new(ClockJump, "its clock has jumped", FixClock, MinFailures: 1),
         new(ClockSkew, "its clock is skewed", FixClock, MinFailures: 1),
         new(EdgeProcess, "its edge process keeps failing", SeeLog),
+        new(EdgeRestart, "its ingress and DNS server were restarted", $"{SeeLog}, and `dmesg`", MinFailures: 1),
+        new(
+            IngressBehind,
+            "an ingress is behind, so rollouts keep their old pods",
+            "see that machine's log and load; `orchd stop-edge` there restarts its ingress",
+            MinFailures: 1
+        ),
+        new(
+            ClientConnections,
+            "its ingress rejects a client's connections",
+            "block the client; if it is a proxy, name it as trusted"
+        ),
+        new(ApiFlood, "a user floods the API", "fix or stop the client, or revoke its credential"),
+        new(Checks.LogFlood, "floods its log, which soon drops older lines", "lower its log level, or fix the error"),
+        new(
+            Checks.Processes,
+            "is out of process IDs",
+            "stop what leaks processes, or raise orchestrator/pids-limit",
+            MinFailures: 1
+        ),
         new(
             Checks.HostConflict,
             "the cluster conflicts with another program",
@@ -145,7 +166,7 @@ static class TaskFindings
             { Check: InternalErrors } => Has(HostConditions.AgentLoopFailed),
             { Check: PodSupervision } => Fails(Checks.Runtime),
             { Check: NetworkRules } => Fails(Checks.PodNetwork) || Fails(Checks.Services),
-            { Check: EdgeProcess } => Fails(Checks.PodDns),
+            { Check: EdgeProcess or EdgeRestart } => Fails(Checks.PodDns),
             _ => false,
         };
 
@@ -165,7 +186,8 @@ static class TaskFindings
             Check switch
             {
                 CertificateRenewal => AlertNames.CertificateExpiring,
-                RegistryPushes or RollbackImages => AlertNames.LimitNear,
+                RegistryPushes or RollbackImages or ClientConnections or ApiFlood => AlertNames.LimitNear,
+                Checks.LogFlood or Checks.Processes or StateSize => AlertNames.LimitNear,
                 _ => AlertNames.DependencyFailing,
             };
     }

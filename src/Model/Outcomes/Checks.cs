@@ -52,7 +52,11 @@ public static class Checks
     public const string CpuThrottling = "cpu-throttling",
         Processes = "processes",
         OpenFiles = "open-files",
-        OomKills = "oom-kills";
+        OomKills = "oom-kills",
+        LogFlood = "log-flood";
+
+    /// <summary>The message says who uses what a node is short of, or was evicted for it.</summary>
+    public const string PressureCause = "pressure-cause";
 }
 
 /// <summary>The values of <see cref="Outcome.Reason"/>.</summary>

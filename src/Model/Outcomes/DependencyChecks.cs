@@ -31,10 +31,16 @@ public static class DependencyChecks
         MetricsHistory = "metrics-history",
         MetricsSync = "metrics-sync",
         ServerMemory = "server-memory",
+        StateSize = "state-size",
         AuditLog = "audit-log",
         SecretEncryption = "secret-encryption",
         NodeSessions = "node-sessions",
         ApiRelay = "api-relay";
+
+    /// <summary>Overload. The targets are a user, an ingress, and none.</summary>
+    public const string ApiFlood = "api-flood",
+        IngressBehind = "ingress-behind",
+        ClientConnections = "client-connections";
 
     /// <summary>Tasks of any machine.</summary>
     public const string CertificateRenewal = "certificate-renewal",
@@ -43,6 +49,7 @@ public static class DependencyChecks
         StateFiles = "state-files",
         AccessLog = "access-log",
         EdgeProcess = "edge-process",
+        EdgeRestart = "edge-restart",
         NetworkRules = "network-rules",
         IngressNetwork = "ingress-network",
         BridgeFilter = "bridge-filter",

@@ -21,7 +21,8 @@ sealed class NodeSelfTests(
     TimeProvider time
 )
 {
-    static readonly TimeSpan RuntimeTimeout = TimeSpan.FromSeconds(10);
+    static readonly TimeSpan RuntimeTimeout = TimeSpan.FromSeconds(10),
+        FloodRetention = TimeSpan.FromSeconds(15);
 
     readonly DiskTest _disk = new(options, time);
     readonly PodSocketWatch _sockets = new(time);
@@ -83,7 +84,7 @@ sealed class NodeSelfTests(
         var running = pods.All()
             .Where(runner => runner.Facts is { IsSetUp: true, IsTornDown: false } && !runner.Facts.IsEnding())
             .Select(runner =>
-                (runner.Pod.Spec, Subject: runner.Pod.Key.ToSubject(), Uid: runner.Pod.Metadata.Uid ?? "")
+                (runner.Pod.Spec, runner.Facts, Subject: runner.Pod.Key.ToSubject(), Uid: runner.Pod.Metadata.Uid ?? "")
             )
             .ToList();
 
@@ -94,6 +95,13 @@ sealed class NodeSelfTests(
             where pod.Spec is { HostNetwork: false, RuntimeClassName: null }
             select new WatchedPod(pod.Subject, places.NamespacesOf(pod.Uid).Network)
         );
+        foreach (var (spec, facts, subject, uid) in running)
+        foreach (var name in spec.Lasting().Select(container => container.Name))
+        {
+            if (LogRate.Flood(places.LogOf(uid, name, facts.Of(name).Instances - 1), time.GetUtcNow()) is { } flood)
+                round.Log.For(Checks.LogFlood, name, subject, FloodRetention).Failed(flood);
+        }
+
         if (round.Scope != TestScope.Retries)
             _limits.Measure(
                 round.Log,
