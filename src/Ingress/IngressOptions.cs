@@ -55,6 +55,9 @@ public sealed record IngressOptions(string Name, IPEndPoint Endpoint, IReadOnlyL
     /// <summary>For a client's connection between requests; null for Kestrel's 130 seconds.</summary>
     public TimeSpan? IdleTimeout { get; init; }
 
+    /// <summary>For clients' connections and requests; null for an eighth of the machine's memory.</summary>
+    public long? MemoryBytes { get; init; }
+
     /// <summary>Open connections that one client may have.</summary>
     internal int MostOfOneClient { get; init; } = ClientConnections.Most;
 

@@ -48,7 +48,7 @@ sealed class ProxyHost(IngressOptions options, RouteConfigProvider routes, Sites
     internal const int MaxReadAheadBytes = 16 << 10;
 
     /// <summary>An HTTP/2 request may send this much that its pod has not taken. It is also the most for each round trip.</summary>
-    const int StreamWindowBytes = 128 << 10;
+    internal const int StreamWindowBytes = 128 << 10;
 
     /// <summary>How long a client may take to send a request's headers, so that slow ones don't hold all connections.</summary>
     static readonly TimeSpan HeadersTimeout = TimeSpan.FromSeconds(15);
@@ -85,7 +85,8 @@ sealed class ProxyHost(IngressOptions options, RouteConfigProvider routes, Sites
         builder.Services.AddSingleton(HandshakeOutcomes.Observing(logs));
         builder.Services.AddSingleton<HandshakeOutcomes>().AddSingleton<RequestOutcomes>().AddSingleton<RemovedRoutes>();
         builder.Services.AddSingleton<IProxyConfigProvider>(routes);
-        builder.Services.AddSingleton(options);
+        IngressBudget budget = new(options.MemoryBytes ?? IngressBudget.DefaultBytes);
+        builder.Services.AddSingleton(options).AddSingleton(budget);
         builder.Services.AddSingleton(sites).AddSingleton<DefaultCertificate>();
         builder.Services.AddSingleton(challenges);
         builder.Services.AddSingleton(TimeProvider.System);
@@ -112,7 +113,7 @@ sealed class ProxyHost(IngressOptions options, RouteConfigProvider routes, Sites
         builder.WebHost.UseSockets(sockets => (sockets.UnsafePreferInlineScheduling, sockets.MaxWriteBufferSize, sockets.CreateBoundListenSocket) = (true, MaxAnswerBytes, endpoint => TcpKeepAlive.Listener(options.Listener(endpoint))));
         builder.WebHost.UseSockets(sockets => sockets.MaxReadBufferSize = MaxReadAheadBytes);
         var hasHttp3 = options.TlsEndpoint is { } door && Http3.TryUse(builder.WebHost, options, door, logs.CreateLogger<ProxyHost>());
-        ClientConnections clients = new(options, logs.CreateLogger<ClientConnections>());
+        ClientConnections clients = new(options, budget.MaxConnections, logs.CreateLogger<ClientConnections>());
         CleartextHttp2 h2c = new(routes);
         builder.Services.AddSingleton<Microsoft.AspNetCore.Connections.IConnectionListenerFactory>(h2c);
         builder.WebHost.ConfigureKestrel(kestrel =>

@@ -39,6 +39,7 @@ static class RequestPipeline
         app.UseRequestTimeouts();
         app.MapReverseProxy(proxy =>
         {
+            proxy.UseMiddleware<BudgetMiddleware>();
             proxy.UseMiddleware<ConnectionPolicyMiddleware>();
             proxy.UseMiddleware<RateLimitMiddleware>();
             proxy.UseMiddleware<RedirectMiddleware>();

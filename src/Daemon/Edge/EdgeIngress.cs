@@ -99,6 +99,7 @@ sealed class EdgeIngress(IHost host, IReadOnlyList<Socket> listeners, Cancellati
                 StrictSni = ingress.Balancer?.StrictSni == true,
                 HealthPath = ingress.Balancer?.HealthPath,
                 IdleTimeout = ingress.Balancer?.IdleSeconds is { } idle ? TimeSpan.FromSeconds(idle) : null,
+                MemoryBytes = ingress.Balancer?.MemoryBytes,
                 AccessLog = ingress.AccessLog,
                 TableFile = Path.Combine(settings.DataDirectory, "routes"),
                 KeyFile = Path.Combine(ingress.CredentialDirectory, "ingress-cache.key"),

@@ -22,7 +22,7 @@ sealed class RequestCounts
         {
             var number = count.Take();
             if (number > 0) taken[ingress] = number;
-            count.IdleReports = number > 0 ? 0 : count.IdleReports + 1;
+            count.IdleReports = number > 0 || count.HeldBytes > 0 ? 0 : count.IdleReports + 1;
             if (count.IdleReports >= MaxIdleReports) _counts.TryRemove(ingress, out _);
         }
 
@@ -34,6 +34,10 @@ sealed class RequestCounts
         long _begun;
         long _underWay;
         long _waiting;
+        long _heldBytes;
+
+        /// <summary>Of the <see cref="IngressBudget"/>.</summary>
+        public ref long HeldBytes => ref _heldBytes;
 
         public int IdleReports { get; set; }
 

@@ -12,7 +12,8 @@ namespace Orchestrator.Ingress.Listeners;
 /// Turns away connections of a client that has too many already, so that nobody takes them all by saying a byte now and then on each. Websockets and HTTP/3 count as well. Trusted proxies are exempt:
 /// theirs are those of many clients.
 /// </summary>
-sealed partial class ClientConnections(IngressOptions options, ILogger log)
+/// <param name="budget">The connections of all clients and ports together.</param>
+sealed partial class ClientConnections(IngressOptions options, int budget, ILogger log)
 {
     /// <summary>A tenth of those that a port takes: enough for the many behind one address of a provider or a company.</summary>
     public const int Most = ProxyHost.MaxConnections / 10;
@@ -21,22 +22,26 @@ sealed partial class ClientConnections(IngressOptions options, ILogger log)
     const long BetweenLines = 60_000;
 
     readonly ConcurrentDictionary<string, int> _open = new(StringComparer.Ordinal);
+    readonly int _mostOfOne = int.Min(options.MostOfOneClient, budget / 4);
+    readonly int _warnedOf = int.Min(budget, ProxyHost.MaxConnections);
     long _nextLine;
     int _total;
 
     /// <summary>Counts what comes in by a listener; a load balancer has to have said by then whom a connection is from.</summary>
     public void Use(ListenOptions listen)
     {
-        listen.Use(next => connection => CountAsync(ServeAsync(connection, () => next(connection))));
-        ((IMultiplexedConnectionBuilder)listen).Use(next => connection => ServeAsync(connection, () => next(connection)));
+        listen.Use(next => connection => CountAsync(connection, () => next(connection)));
+        ((IMultiplexedConnectionBuilder)listen).Use(next => connection => CountAsync(connection, () => next(connection)));
     }
 
-    async Task CountAsync(Task serving)
+    async Task CountAsync(BaseConnectionContext connection, Func<Task> serve)
     {
-        Measure(Interlocked.Increment(ref _total));
+        var total = Interlocked.Increment(ref _total);
+        Measure(total);
         try
         {
-            await serving;
+            if (total <= budget) await ServeAsync(connection, serve);
+            else connection.Abort(new ConnectionAbortedException("the ingress has too many connections"));
         }
         finally
         {
@@ -47,8 +52,8 @@ sealed partial class ClientConnections(IngressOptions options, ILogger log)
     // In steps of one percent, so that few connections pay for it.
     void Measure(int total)
     {
-        if (total > 0 && total % (ProxyHost.MaxConnections / 100) == 0)
-            options.Outcomes.For(LimitChecks.IngressConnections, retention: TimeSpan.MaxValue).Measured(total, ProxyHost.MaxConnections);
+        if (total > 0 && total % int.Max(1, _warnedOf / 100) == 0)
+            options.Outcomes.For(LimitChecks.IngressConnections, retention: TimeSpan.MaxValue).Measured(total, _warnedOf);
     }
 
     async Task ServeAsync(BaseConnectionContext connection, Func<Task> serve)
@@ -63,7 +68,7 @@ sealed partial class ClientConnections(IngressOptions options, ILogger log)
         var open = _open.AddOrUpdate(client, 1, static (_, before) => before + 1);
         try
         {
-            if (open <= options.MostOfOneClient)
+            if (open <= _mostOfOne)
             {
                 await serve();
                 return;
@@ -87,7 +92,8 @@ sealed partial class ClientConnections(IngressOptions options, ILogger log)
     void Tell(IPAddress client)
     {
         var (now, next) = (Environment.TickCount64, Volatile.Read(ref _nextLine));
-        if (now >= next && Interlocked.CompareExchange(ref _nextLine, now + BetweenLines, next) == next) LogRefused(log, client, options.MostOfOneClient);
+        if (now >= next && Interlocked.CompareExchange(ref _nextLine, now + BetweenLines, next) == next) LogRefused(log, client, _mostOfOne);
+        options.Outcomes.For(DependencyChecks.ClientConnections, retention: TimeSpan.FromSeconds(20)).Failed($"{client} has its share of {_mostOfOne}");
     }
 
     [LoggerMessage(3040, LogLevel.Warning, "{Client} has {Most} open connections, and further ones are rejected; if it is a proxy, have it send the PROXY protocol or X-Forwarded-For")]

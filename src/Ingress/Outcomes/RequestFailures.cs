@@ -80,6 +80,8 @@ static class RequestFailures
             return new($"the application responds with {status}", FailureReasons.Application);
         var why = status switch
         {
+            _ when context.Features.Get<IngressBudget>() is not null =>
+                "its requests in flight, or those of one client, have used their share of --ingress-memory",
             StatusCodes.Status503ServiceUnavailable when route.ConcurrencyLimit > 0 =>
                 $"the route's concurrency limit of {route.ConcurrencyLimit} is reached",
             _ when route.Missing > 0 => "a backend Service does not exist",

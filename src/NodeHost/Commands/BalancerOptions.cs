@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Orchestrator.Model.Values;
 using Orchestrator.NodeHost.Hosting;
 
 namespace Orchestrator.NodeHost.Commands;
@@ -9,6 +10,7 @@ namespace Orchestrator.NodeHost.Commands;
 sealed class BalancerOptions
 {
     const int MaxIdleSeconds = 86_400;
+    const long MinMemoryBytes = 16 << 20;
 
     readonly Option<string?> _certificate = new("--ingress-default-cert")
     {
@@ -38,9 +40,15 @@ sealed class BalancerOptions
             "seconds until an idle client connection is closed; keep it above the load balancer's (default: 130)",
     };
 
+    readonly Option<string?> _memory = new("--ingress-memory")
+    {
+        Description =
+            "memory for the connections and requests of clients, such as 1Gi (default: an eighth of the machine's)",
+    };
+
     public void AddTo(Command command)
     {
-        foreach (var option in (Option[])[_certificate, _key, _strictSni, _healthPath, _idleTimeout])
+        foreach (var option in (Option[])[_certificate, _key, _strictSni, _healthPath, _idleTimeout, _memory])
             command.Options.Add(option);
     }
 
@@ -52,10 +60,16 @@ sealed class BalancerOptions
             parsed.GetValue(_key) is [_, ..] key ? Path.GetFullPath(key) : null,
             parsed.GetValue(_strictSni),
             parsed.GetValue(_healthPath),
-            parsed.GetValue(_idleTimeout)
+            parsed.GetValue(_idleTimeout),
+            parsed.GetValue(_memory) is { } text ? BytesOf(text) : null
         );
         return ProblemOf(settings) is { } problem ? throw new StartException(problem) : settings;
     }
+
+    long BytesOf(string text) =>
+        Quantity.TryParse(text, out var amount) && amount.Units >= MinMemoryBytes
+            ? amount.Units
+            : throw new StartException($"{_memory.Name} {text}: must be a quantity of at least 16Mi");
 
     string? ProblemOf(BalancerSettings settings) =>
         settings switch

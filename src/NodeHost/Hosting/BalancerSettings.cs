@@ -6,5 +6,6 @@ sealed record BalancerSettings(
     string? KeyFile,
     bool StrictSni,
     string? HealthPath,
-    int? IdleSeconds
+    int? IdleSeconds,
+    long? MemoryBytes = null
 );
