@@ -31,7 +31,7 @@ static class ControlSocket
     const int SolSocket = 1,
         SoPeercred = 17;
 
-    /// <summary>A process that takes longer is hung, not busy.</summary>
+    /// <summary>A process that takes longer is hung, unless it uses the CPU.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     // Not in the run directory: an ingress without an agent needs none, and may be unable to write there.

@@ -121,6 +121,12 @@ static class EdgeProcesses
         return false;
     }
 
+    /// <summary>Zero if it has exited. Source: proc_pid_stat(5), utime and stime in hundredths of a second.</summary>
+    public static TimeSpan CpuTime(int process) =>
+        TimeSpan.FromMilliseconds(
+            10 * Read(process, "stat").Split(") ")[^1].Split(' ').Skip(11).Take(2).Sum(long.Parse)
+        );
+
     // The main thread is a zombie before the last thread has closed the descriptors.
     static bool HasExited(int process) =>
         Read(process, "status") is var status

@@ -19,6 +19,9 @@ sealed class EdgeSupervisor : IAsyncDisposable
     /// <summary>Its libraries are looked at in every so many checks: once a minute.</summary>
     const int ChecksPerLibraryCheck = 6;
 
+    /// <summary>Four minutes, which is less than systemd waits for a start.</summary>
+    const int MaxBusyTimeouts = 8;
+
     readonly string _directory;
     readonly EdgeSettings? _settings;
     readonly Serilog.ILogger _log;
@@ -35,6 +38,9 @@ sealed class EdgeSupervisor : IAsyncDisposable
     bool _daemonStarted;
     int _checks;
 
+    /// <summary>The current edge process; 0 while none is known.</summary>
+    int _process;
+
     /// <summary>Why the edge process was outdated at the last look, and at its start, which no replacement would fix.</summary>
     string? _outdated,
         _outdatedAtStart;
@@ -49,7 +55,8 @@ sealed class EdgeSupervisor : IAsyncDisposable
         (_outcomes, _isIngressOnly) = (settings.Outcomes, !settings.Agent && !settings.Server);
         // Runs before the command line's own handler, which blocks: the last one registered is called first.
         _onInterrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, _ => _interrupted = true);
-        _wasRunning = EdgeProcesses.Find(_directory).Count > 0;
+        _process = EdgeProcesses.Find(_directory).FirstOrDefault();
+        _wasRunning = _process != 0;
         Started =
             _settings is null || podNetwork is not null
                 ? EdgeProcesses.StopAsync(_directory)
@@ -183,7 +190,7 @@ sealed class EdgeSupervisor : IAsyncDisposable
     /// <summary>Follows this one's log, and has all others drain: its predecessor, and any that a killed daemon was starting.</summary>
     void Attach(ControlResponse edge)
     {
-        _exited = LogPipe.CopyAsync(edge.Descriptors[0]);
+        (_process, _exited) = (edge.Process, LogPipe.CopyAsync(edge.Descriptors[0]));
         foreach (var other in EdgeProcesses.Find(_directory).Where(process => process != edge.Process))
             EdgeProcesses.Signal(other, EdgeProcesses.ReplacedSignal);
     }
@@ -214,15 +221,28 @@ sealed class EdgeSupervisor : IAsyncDisposable
     /// <returns>Null if none runs, or it was hung and has been killed.</returns>
     async Task<ControlResponse?> RequestAsync(string request, CancellationToken cancel)
     {
-        try
+        for (var timeouts = 1; ; timeouts++)
         {
-            return await ControlSocket.RequestAsync(_directory, request, ControlSocket.Timeout, cancel);
-        }
-        catch (TimeoutException hung)
-        {
-            _log.Error("Killing the edge process: {Problem}", hung.Message);
-            await EdgeProcesses.StopAsync(_directory, Libc.SigKill);
-            return null;
+            var before = EdgeProcesses.CpuTime(_process);
+            try
+            {
+                return await ControlSocket.RequestAsync(_directory, request, ControlSocket.Timeout, cancel);
+            }
+            catch (TimeoutException) when (IsBusy(EdgeProcesses.CpuTime(_process) - before, timeouts))
+            {
+                _log.Warning("The edge process is too busy to respond; waiting for it");
+            }
+            catch (TimeoutException hung)
+            {
+                _log.Error("Killing the edge process: {Problem}", hung.Message);
+                await EdgeProcesses.StopAsync(_directory, Libc.SigKill);
+                return null;
+            }
         }
     }
+
+    /// <summary>One that works still serves some requests, and its successor would meet the same load. One that spins is killed in the end.</summary>
+    /// <param name="cpuTime">Used during the last timeout.</param>
+    internal static bool IsBusy(TimeSpan cpuTime, int timeouts) =>
+        cpuTime >= ControlSocket.Timeout / 30 && timeouts < MaxBusyTimeouts;
 }
