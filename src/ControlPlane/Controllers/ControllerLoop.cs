@@ -1,10 +1,13 @@
+using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts.Outcomes;
 using Orchestrator.Contracts.Time;
+using Orchestrator.ControlPlane.Network;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Outcomes;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile;
+using Orchestrator.Reconcile.Routes;
 using Orchestrator.ServerCore;
 using Orchestrator.ServerCore.Leading;
 using Orchestrator.Store;
@@ -15,12 +18,15 @@ namespace Orchestrator.ControlPlane.Controllers;
 /// Runs the reconcilers while this server leads: waits for a change, lets the reconciler that it concerns decide, and writes what it decided,
 /// fenced by the leader's epoch.
 /// </summary>
-sealed partial class ControllerLoop(ClusterStore store, ControlPlaneOptions options, TimeProvider clock, ILogger<ControllerLoop> log)
+sealed partial class ControllerLoop(ClusterStore store, ControlPlaneOptions options, TimeProvider clock, ILogger<ControllerLoop> log, Spread? spread = null)
 {
     const int Workers = 4;
 
     /// <summary>After something was written for a workload, how long the news of its pods are gathered.</summary>
     static readonly TimeSpan Gathering = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>After so long a plan that waits for an ingress is decided again. Longer than a lost server is waited for.</summary>
+    TimeSpan IngressPatience => options.Timing.RouteStaleness * 2;
 
     /// <summary>Only these record a success, so that healthy objects take no room in reports.</summary>
     readonly System.Collections.Concurrent.ConcurrentDictionary<Work, OutcomeCounter> _failing = [];
@@ -85,14 +91,14 @@ sealed partial class ControllerLoop(ClusterStore store, ControlPlaneOptions opti
             {
                 var work = await queue.TakeAsync(token);
                 var state = store.Current;
-                var deciding = admission.AdmitAsync(work, state, each => Decide(work, each), token);
+                var deciding = AfterIngressesAsync(work, state, admission.AdmitAsync(work, state, each => Decide(work, each), token), token);
                 if (deciding.IsCompleted)
                 {
                     await FinishAsync(queue, work, deciding, writer, token);
                     continue;
                 }
 
-                // A webhook may take its whole timeout. Only this workload waits for it; the worker goes on.
+                // A webhook or an ingress may take its whole timeout. Only this workload waits for it; the worker goes on.
                 waiting.RemoveAll(each => each.IsCompleted);
                 waiting.Add(FinishAsync(queue, work, UnlessOutdatedAsync(deciding, RejectedPlans.WorkloadOf(work, state)), writer, token));
             }
@@ -105,6 +111,25 @@ sealed partial class ControllerLoop(ClusterStore store, ControlPlaneOptions opti
 
     Plan Decide(Work work, ClusterState state) =>
         work.Decide(state, clock.GetUtcNow(), new Ids(Random.Shared.Next()), options.NodeLease, options.ClusterCidr, options.Ipv6, clock.Rebase);
+
+    /// <summary>An ingress that is behind still sends all requests to the old pods, so a rollout keeps them.</summary>
+    async Task<Plan> AfterIngressesAsync(Work work, ClusterState state, Task<Plan> deciding, CancellationToken token)
+    {
+        var plan = await deciding;
+        if (spread is null || !RoutedPods.AreRetiredBy(state, work, plan)) return plan;
+        using var patience = new CancellationTokenSource(IngressPatience, clock);
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(token, patience.Token);
+        try
+        {
+            await spread.WaitAsync(state.Revision, waiting.Token, ingressesOnly: true);
+            return plan;
+        }
+        catch (Exception late) when (late is OperationCanceledException or RpcException && waiting.IsCancellationRequested)
+        {
+            token.ThrowIfCancellationRequested();
+            return Plan.Nothing with { NextCheck = clock.GetUtcNow() };
+        }
+    }
 
     /// <summary>The workload may be scaled or deleted while its plan waits.</summary>
     static async Task<Plan> UnlessOutdatedAsync(Task<Plan> deciding, Resource? workload)

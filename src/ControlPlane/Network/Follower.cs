@@ -24,6 +24,15 @@ sealed class Follower(Followers all, string name, bool isIngress) : IDisposable
         }
     }
 
+    /// <summary>The last revision that it has acknowledged, if it was sent a later one.</summary>
+    public long? BehindAt
+    {
+        get
+        {
+            lock (all) return _acknowledged < _sent ? _acknowledged : null;
+        }
+    }
+
     /// <summary>What concerns it up to this revision is being sent.</summary>
     public void Sending(long revision) => Note(ref _sent, revision);
 

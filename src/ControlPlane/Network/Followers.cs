@@ -33,7 +33,7 @@ sealed class Followers(ClusterStore store, TimeProvider clock)
     }
 
     /// <summary>Waits until all have applied a revision, and names them. One that leaves or is lost is not waited for here.</summary>
-    public async Task<AppliedReply> AppliedAsync(long revision, CancellationToken token)
+    public async Task<AppliedReply> AppliedAsync(long revision, CancellationToken token, bool ingressesOnly = false)
     {
         while (true)
         {
@@ -50,7 +50,7 @@ sealed class Followers(ClusterStore store, TimeProvider clock)
             token.ThrowIfCancellationRequested();
         }
 
-        bool Lags(Follower follower) => follower.Applied < revision && !IsLost(follower);
+        bool Lags(Follower follower) => (follower.IsIngress || !ingressesOnly) && follower.Applied < revision && !IsLost(follower);
     }
 
     public void Moved()

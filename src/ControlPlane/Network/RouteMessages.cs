@@ -17,7 +17,7 @@ static class RouteMessages
         if (message.Routes.Any(route => route.Blocked) && !table.Backends.Contains(Backend.Blocked)) message.Backends.Add(Of(Backend.Blocked));
         message.Backends.AddRange(table.Backends.Select(Of));
         message.Certificates.AddRange(table.Certificates.Select(each => new Contract.SiteCertificate { Id = each.Id, Hosts = { each.Hosts }, OptionalHosts = { each.OptionalHosts },
-            Chain = ByteString.CopyFrom(each.Chain), Key = ByteString.CopyFrom(each.Key) }));
+            Chain = UnsafeByteOperations.UnsafeWrap(each.Chain), Key = UnsafeByteOperations.UnsafeWrap(each.Key) }));
         message.Challenges.AddRange(table.Challenges.Select(each => new Contract.Challenge { Host = each.Spec.DnsName, Token = each.Spec.Token, Answer = each.Spec.Key }));
         message.InternalRanges.AddRange(table.Protected.Internal.Select(each => $"{each}"));
         message.MachineRanges.AddRange(table.Protected.Machines.Select(each => $"{each}"));

@@ -4,6 +4,7 @@ using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Metrics;
 using Orchestrator.Model.Nodes;
+using Orchestrator.Model.Outcomes;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Autoscaling;
 using Orchestrator.Reconcile.Routes;
@@ -21,6 +22,9 @@ sealed partial class RoutesService(ClusterStore store, Followers followers, Hear
     /// <summary>The least time between two tables: a change after quiet goes out at once, those of a burst together.</summary>
     static readonly TimeSpan Between = TimeSpan.FromMilliseconds(20);
 
+    /// <summary>An ingress that takes longer for a table is reported.</summary>
+    static readonly TimeSpan MaxBehind = TimeSpan.FromSeconds(10);
+
     public override async Task Watch(IAsyncStreamReader<RoutesRequest> requestStream, IServerStreamWriter<Contract.RouteTable> responseStream, ServerCallContext context)
     {
         if (!await requestStream.MoveNext(context.CancellationToken)) return;
@@ -32,7 +36,7 @@ sealed partial class RoutesService(ClusterStore store, Followers followers, Hear
         var listening = ListenAsync(context.Caller().Name, follower, requestStream, over.Token);
         try
         {
-            await await Task.WhenAny(SendAsync(context.Caller().Name, ports, follower, responseStream, over.Token), listening, WhileHeardAsync(over.Token));
+            await await Task.WhenAny(SendAsync(context.Caller().Name, ports, follower, responseStream, over.Token), listening, WhileHeardAsync(follower, over.Token));
         }
         catch (Exception ended) when (ended is OperationCanceledException or IOException && context.CancellationToken.IsCancellationRequested)
         {
@@ -46,10 +50,18 @@ sealed partial class RoutesService(ClusterStore store, Followers followers, Hear
     }
 
     /// <summary>An ingress that stayed with a server that is cut off would go on sending to pods that are gone. Another server may have what is new; if none has, the last table stays in force.</summary>
-    async Task WhileHeardAsync(CancellationToken token)
+    async Task WhileHeardAsync(Follower follower, CancellationToken token)
     {
         using PeriodicTimer timer = new(ClusterTiming.NodeHeartbeat, clock); // shares the quorum read of the heartbeats
-        while (store.IsSoleMember || await HearsAsync(token)) await timer.WaitForNextTickAsync(token); // a sole member is its own quorum
+        var stuck = (At: follower.BehindAt, Since: clock.GetTimestamp());
+        while (store.IsSoleMember || await HearsAsync(token)) // a sole member is its own quorum
+        {
+            await timer.WaitForNextTickAsync(token);
+            if (follower.BehindAt is var at && (at is null || at != stuck.At)) stuck = (at, clock.GetTimestamp());
+            else if (clock.GetElapsedTime(stuck.Since) is var time && time >= MaxBehind)
+                options.Outcomes.For(DependencyChecks.IngressBehind, follower.Name, retention: MaxBehind).Failed($"it has applied no routes for {time.TotalSeconds:0} s");
+        }
+
         throw Deaf();
     }
 

@@ -37,27 +37,27 @@ sealed class Spread(ClusterStore store, Followers followers, PeerClients peers, 
     }
 
     /// <returns>The nodes among those who have applied the revision.</returns>
-    public async Task<IReadOnlySet<string>> WaitAsync(long revision, CancellationToken token)
+    public async Task<IReadOnlySet<string>> WaitAsync(long revision, CancellationToken token, bool ingressesOnly = false)
     {
         if (revision <= store.Current.Revision) revision = LastFed(store, revision);
         while (true)
         {
-            var answers = await Task.WhenAll(ServerInfo.All(store.Current).Where(server => server.Name != options.ServerName).Select(server => AskAsync(server, revision, token))
-                .Append(followers.AppliedAsync(revision, token)));
+            var answers = await Task.WhenAll(ServerInfo.All(store.Current).Where(server => server.Name != options.ServerName).Select(server => AskAsync(server, new() { Revision = revision, IngressesOnly = ingressesOnly }, token))
+                .Append(followers.AppliedAsync(revision, token, ingressesOnly)));
             if (!answers.SelectMany(each => each.IngressesAway).Except(answers.SelectMany(each => each.Ingresses)).Any()) return answers.SelectMany(each => each.Nodes).ToHashSet(StringComparer.Ordinal);
             await Task.Delay(Pause, clock, token);
         }
     }
 
     // A server that does not answer feeds nobody for long: who hears nothing from it goes to another one, or loses its lease.
-    async Task<AppliedReply> AskAsync(ServerInfo server, long revision, CancellationToken token)
+    async Task<AppliedReply> AskAsync(ServerInfo server, AppliedRequest request, CancellationToken token)
     {
         while (true)
         {
             var asked = clock.GetTimestamp();
             try
             {
-                var reply = await peers.At(new Uri(server.Api)).AppliedAsync(new AppliedRequest { Revision = revision }, deadline: clock.GetUtcNow().UtcDateTime + AskTimeout, cancellationToken: token);
+                var reply = await peers.At(new Uri(server.Api)).AppliedAsync(request, deadline: clock.GetUtcNow().UtcDateTime + AskTimeout, cancellationToken: token);
                 _silent.TryRemove(server.Name, out _);
                 return reply;
             }

@@ -14,7 +14,7 @@ namespace Orchestrator.ControlPlane.Nodes;
 /// <summary>What servers ask of each other: the store's part, and calls to the nodes whose sessions are held here.</summary>
 sealed class ServerPeerService(ClusterStore store, NodeCalls calls, NodeLeases leases, HeardMetrics metrics, ClusterOutcomes outcomes, Followers followers, TelemetryPeers telemetry) : PeerService(store)
 {
-    public override Task<AppliedReply> Applied(AppliedRequest request, ServerCallContext context) => followers.AppliedAsync(request.Revision, context.CancellationToken);
+    public override Task<AppliedReply> Applied(AppliedRequest request, ServerCallContext context) => followers.AppliedAsync(request.Revision, context.CancellationToken, request.IngressesOnly);
 
     public override Task<LeasesReceived> ReportLeases(LeaseReport request, ServerCallContext context)
     {

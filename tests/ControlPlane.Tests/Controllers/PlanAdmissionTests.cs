@@ -176,6 +176,57 @@ public sealed class PlanAdmissionTests : IAsyncLifetime
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => loop);
     }
 
+    [Fact]
+    public async Task A_rollout_keeps_its_old_pod_while_an_ingress_is_behind()
+    {
+        await ApplyAsync(
+            "networking.k8s.io/v1",
+            "Ingress",
+            "web",
+            "'spec':{'defaultBackend':{'service':{'name':'web','port':{'number':80}}}}"
+        );
+        await WorkloadAsync("Deployment", "good", "");
+        await SettleAsync();
+        var old = Assert.Single(Pods);
+        ControlPlane.Network.Followers followers = new(_store, _clock);
+        using var ingress = followers.AddIngress("edge");
+        using var node = followers.AddNode("n1"); // it never acknowledges, and is not waited for
+        ingress.Sending(_store.Current.Revision);
+        using CancellationTokenSource stop = new();
+        var loop = new ControllerLoop(
+            _store,
+            Options,
+            _clock,
+            NullLogger<ControllerLoop>.Instance,
+            new(_store, followers, null!, Options, _clock) // there is no other server to ask
+        ).RunAsync(_writer, stop.Token);
+
+        await WorkloadAsync("Deployment", "better", "");
+        await PassesAsync(() => Pods.Count == 2, "the new pod");
+        await WriteAsync(new UpdateStatus(Pods.Single(pod => pod.Name != old.Name) with { Status = old.Status }));
+        var end = _clock.GetUtcNow().AddMinutes(2);
+        await PassesAsync(() => _clock.GetUtcNow() > end, "two minutes");
+        Assert.All(_store.Current.All<Model.Workloads.ReplicaSet>("ReplicaSet"), set =>
+            Assert.Equal((1, 1), (set.Spec.Replicas, set.Status.ReadyReplicas))
+        );
+
+        ingress.Seen(long.MaxValue);
+        ingress.Acknowledged(long.MaxValue);
+        await PassesAsync(() => Pods.All(pod => pod.Name != old.Name || pod.IsBeingDeleted()), "the old pod to go");
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => loop);
+
+        Task PassesAsync(Func<bool> condition, string what) =>
+            Eventually.HoldsAsync(
+                () =>
+                {
+                    _clock.Advance(TimeSpan.FromSeconds(1));
+                    return condition();
+                },
+                what
+            );
+    }
+
     [Theory]
     [InlineData("Fail")]
     [InlineData("Ignore")]
