@@ -210,7 +210,7 @@ sealed class Restic(BackupRepository repository, string scratch)
         environment["AWS_ACCESS_KEY_ID"] = repository.AccessKey;
         environment["AWS_SECRET_ACCESS_KEY"] = repository.SecretKey;
         environment["AWS_DEFAULT_REGION"] = repository.Region;
-        return Process.Start(start) ?? throw new IOException("restic can't be started");
+        return Process.Start(start)?.InBackground() ?? throw new IOException("restic can't be started");
     }
 
     static async Task EndAsync(Process process)

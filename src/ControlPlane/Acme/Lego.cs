@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Orchestrator.Contracts;
 using Orchestrator.Contracts.Dialing;
 using Orchestrator.Reconcile.Certificates;
 
@@ -124,6 +125,6 @@ sealed class Lego
         environment["LEGO_CA_CERTIFICATES"] = Path.Combine(home, "relay.crt");
         environment["LEGO_DISABLE_CNAME_SUPPORT"] = settings.Solver.FollowsCnames ? "false" : "true";
         environment["AWS_EC2_METADATA_DISABLED"] = "true";
-        return Process.Start(start) ?? throw new IOException("no process was started");
+        return Process.Start(start)?.InBackground() ?? throw new IOException("no process was started");
     }
 }

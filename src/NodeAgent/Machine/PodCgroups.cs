@@ -38,6 +38,20 @@ static class PodCgroups
         }
     }
 
+    /// <summary>Moves a process into a cgroup with the least weights for CPU and I/O, which is also charged for its memory.</summary>
+    public static void JoinLowest(string path, int process)
+    {
+        string[] hierarchies = IsUnified(Mount) ? [Mount] : [$"{Mount}/cpu", $"{Mount}/blkio", $"{Mount}/memory"];
+        var groups = hierarchies.Where(Directory.Exists).Select(hierarchy => Directory.CreateDirectory(hierarchy + path).FullName).ToList();
+        Weigh(path, millicores: 0);
+        foreach (var group in groups)
+        {
+            foreach (var file in ((string[])["io.weight", "io.bfq.weight", "blkio.bfq.weight"]).Select(name => Path.Combine(group, name)).Where(File.Exists))
+                KernelSetting.Write(file, "1");
+            KernelSetting.Write(Path.Combine(group, "cgroup.procs"), $"{process}");
+        }
+    }
+
     /// <summary>Holds all containers of a pod together to its own limits. Each file is of cgroup v1 or of v2.</summary>
     public static void Limit(string path, ResourceRequirements resources)
     {

@@ -10,7 +10,7 @@ static class Supplies
 {
     /// <param name="directory">On the disk that is looked at.</param>
     /// <exception cref="IOException">The disk can't be asked.</exception>
-    public static IReadOnlyDictionary<Signal, Supply> Read(string directory)
+    public static IReadOnlyDictionary<Signal, Supply> Read(string directory, long reservedPids = 0)
     {
         var memory = File.ReadAllLines("/proc/meminfo");
         if (Libc.StatVfs(directory, out var disk) != 0)
@@ -21,13 +21,16 @@ static class Supplies
             [Signal.Disk] = new((long)(disk.BlocksAvailable * disk.FragmentBytes), (long)(disk.Blocks * disk.FragmentBytes)),
             // A file system that makes them as it needs them says that it has none.
             [Signal.Inodes] = disk.Files == 0 ? new(long.MaxValue, 0) : new((long)disk.FilesAvailable, (long)disk.Files),
-            [Signal.Pids] = Pids(File.ReadAllText("/proc/loadavg"), File.ReadAllText("/proc/sys/kernel/pid_max")),
+            [Signal.Pids] = Pids(File.ReadAllText("/proc/loadavg"), PidCapacity() - reservedPids),
         };
     }
 
-    internal static Supply Pids(string load, string most)
+    /// <summary>On a small machine threads-max is the lower one, because it follows the memory.</summary>
+    public static long PidCapacity() => ((string[])["pid_max", "threads-max"])
+        .Min(name => long.Parse(File.ReadAllText($"/proc/sys/kernel/{name}"), NumberStyles.AllowTrailingWhite, CultureInfo.InvariantCulture));
+
+    internal static Supply Pids(string load, long capacity)
     {
-        var capacity = long.Parse(most, NumberStyles.AllowTrailingWhite, CultureInfo.InvariantCulture);
         var there = load.Split(' ')[3].Split('/')[1]; // running/all
         return new Supply(capacity - long.Parse(there, CultureInfo.InvariantCulture), capacity);
     }

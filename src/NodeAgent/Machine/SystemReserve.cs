@@ -10,7 +10,15 @@ namespace Orchestrator.NodeAgent.Machine;
 /// </summary>
 public static class SystemReserve
 {
-    static readonly string[] Names = [ResourceNames.Cpu, ResourceNames.Memory, ResourceNames.EphemeralStorage];
+    const string Pid = "pid";
+
+    static readonly string[] Names = [ResourceNames.Cpu, ResourceNames.Memory, ResourceNames.EphemeralStorage, Pid];
+
+    /// <summary>Adds what the daemons of these roles need, unless it is given. Memory is at most a quarter of the machine's.</summary>
+    public static string WithDefaults(string text, bool isServer, bool hasIngress, long memoryBytes) =>
+        $"memory={long.Min(128 + (isServer ? 192 : 0) + (hasIngress ? 64 : 0), memoryBytes >> 22)}Mi,{Pid}=1000,{text}";
+
+    internal static long Pids(NodeAgentOptions options) => Parse(options.SystemReserved).GetValueOrDefault(Pid).Units;
 
     /// <summary>What is wrong with it; null when nothing is.</summary>
     public static string? ProblemOf(string text) => OptionText.ProblemOf(() => Parse(text));

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts.Time;
+using Orchestrator.Model.Outcomes;
 using Orchestrator.Model.Pods;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Images;
@@ -29,6 +30,7 @@ sealed partial class PressureWatch(NodeAgentOptions options, AgentPods pods, Pod
     static readonly TimeSpan Pulling = TimeSpan.FromMinutes(1);
 
     readonly IReadOnlyList<Threshold> _thresholds = EvictionThresholds.Parse(options.EvictionHard);
+    readonly long _reservedPids = SystemReserve.Pids(options);
     readonly Dictionary<Signal, DateTimeOffset> _lastShort = [];
     (PodRunner Runner, DateTimeOffset Since)? _leaving;
     DateTimeOffset? _pullAwaited;
@@ -57,6 +59,7 @@ sealed partial class PressureWatch(NodeAgentOptions options, AgentPods pods, Pod
                 {
                     await KeepToLimitsAsync(cancel);
                     await RelieveSeparateDisksAsync(cancel);
+                    await NameCulpritsAsync(cancel);
                 }
 
                 await LookAsync(cancel);
@@ -78,7 +81,7 @@ sealed partial class PressureWatch(NodeAgentOptions options, AgentPods pods, Pod
     async Task LookAsync(CancellationToken cancel)
     {
         var now = time.GetMonotonicNow();
-        var supplies = Supplies.Read(options.DataDirectory);
+        var supplies = ReadSupplies();
         var shortages = _thresholds.Where(threshold => threshold.IsMet(supplies[threshold.Signal])).ToList();
         foreach (var shortage in shortages)
             _lastShort[shortage.Signal] = now;
@@ -94,12 +97,12 @@ sealed partial class PressureWatch(NodeAgentOptions options, AgentPods pods, Pod
             if (!await garbage.LookAsync(cancel) && now - (_pullAwaited ??= now) < Pulling)
                 return;
             await ledger.RelieveAsync();
-            supplies = Supplies.Read(options.DataDirectory);
+            supplies = ReadSupplies();
             if (!worst.IsMet(supplies[worst.Signal]))
                 return;
             foreach (var (pod, message) in await disk.VictimsAsync(worst, supplies[worst.Signal], () => MeasureAsync(worst.Signal, cancel), cancel))
             {
-                if (pods.All().FirstOrDefault(runner => runner.Uid == pod.Metadata.Uid) is { } evicted) Evict(evicted, message, now);
+                if (pods.All().FirstOrDefault(runner => runner.Uid == pod.Metadata.Uid) is { } evicted) Evict(evicted, message, now, worst.Signal);
             }
 
             // A disk that stays full must not hide that processes run short, too.
@@ -109,8 +112,22 @@ sealed partial class PressureWatch(NodeAgentOptions options, AgentPods pods, Pod
         }
 
         if (NodePressure.Victim(worst.Signal, await MeasureAsync(worst.Signal, cancel)) is { } victim && pods.All().FirstOrDefault(runner => runner.Uid == victim.Pod.Metadata.Uid) is { } leaving)
-            Evict(leaving, NodePressure.Message(worst, supplies[worst.Signal], victim), now);
+            Evict(leaving, NodePressure.Message(worst, supplies[worst.Signal], victim), now, worst.Signal);
     }
+
+    // The reserved process IDs are not the pods', so one is evicted before all of them meet their common limit.
+    IReadOnlyDictionary<Signal, Supply> ReadSupplies() => Supplies.Read(options.DataDirectory, _reservedPids);
+
+    async Task NameCulpritsAsync(CancellationToken cancel)
+    {
+        foreach (var (signal, supply) in ReadSupplies())
+        {
+            if (signal is Signal.Memory or Signal.Pids && (supply.Available < supply.Capacity / 5 || _thresholds.Any(each => each.Signal == signal && each.IsMet(supply))))
+                options.Outcomes.For(Checks.PressureCause, NameOf(signal), retention: Look * LooksPerMeasurement * 2).Succeeded(NodePressure.Culprit(signal, await MeasureAsync(signal, cancel)));
+        }
+    }
+
+    static string NameOf(Signal signal) => $"{signal}".ToLowerInvariant();
 
     async Task RelieveSeparateDisksAsync(CancellationToken cancel)
     {
@@ -212,8 +229,12 @@ sealed partial class PressureWatch(NodeAgentOptions options, AgentPods pods, Pod
             places.LayersOf(runner.Uid, PodPlaces.IdOf(runner.Uid, container, newest)), Path.GetDirectoryName(places.LogOf(runner.Uid, container, newest))!]; // a path of ours has a parent
     }
 
-    void Evict(PodRunner runner, string message, DateTimeOffset now)
+    /// <param name="shortage">Null if the pod has exceeded a limit of its own.</param>
+    void Evict(PodRunner runner, string message, DateTimeOffset now, Signal? shortage = null)
     {
+        // Its controller soon deletes the pod, and with it this message.
+        if (shortage is { } signal)
+            options.Outcomes.For(Checks.PressureCause, $"{NameOf(signal)} eviction", retention: NodePressure.Transition).Succeeded($"pod {runner.Pod.Namespace}/{runner.Pod.Name} was evicted: {message}");
         LogEvicted(log, runner.Pod.Namespace, runner.Pod.Name, message);
         runner.Happened(new PodEvent.Evicted(message));
         _leaving = (runner, now);

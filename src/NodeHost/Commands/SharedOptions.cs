@@ -42,7 +42,7 @@ sealed partial class SharedOptions
 
     readonly Option<string[]> _taints = new("--taint") { Description = "a taint to register this node with, as key=value:effect; repeatable" };
 
-    readonly Option<string> _reserved = new("--system-reserved") { Description = "resources reserved for the system, such as cpu=200m,memory=512Mi,ephemeral-storage=1Gi", DefaultValueFactory = _ => "" };
+    readonly Option<string> _reserved = new("--system-reserved") { Description = "resources reserved for the system, such as cpu=200m,memory=512Mi,ephemeral-storage=1Gi,pid=2000 (default: 128Mi to 384Mi of memory, by role, and 1000 process IDs)", DefaultValueFactory = _ => "" };
 
     readonly Option<string[]> _insecure = new("--insecure-registry") { Description = "a registry to access over plain HTTP, as host:port; repeatable" };
 

@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Time;
 using Orchestrator.NodeAgent;
+using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Members;
 using Orchestrator.NodeAgent.Supervision;
 using Orchestrator.NodeHost.Edge;
@@ -32,6 +33,7 @@ static class OrchdHost
         NodeAgent.Networking.AdvertisedAddress.Set(settings.RunDirectory, settings.BindAddress is null ? null : settings.Advertise);
         await using var log = Logs.Create(settings);
         using var logs = new SerilogLoggerFactory(log);
+        BackgroundPrograms.Lower = new BackgroundPriority(settings.Agent ? settings.CgroupRoot : null, logs.CreateLogger<BackgroundPriority>()).Lower;
         using var server = createServer?.Invoke(log, logs);
         if (settings.Agent) NodeAgent.Cri.RuntimeChoice.Claim(AgentOptions(settings)); // here, so that a refusal is one line and exit status 1
         if (settings.Agent) await NodeAgent.Pods.InheritedFences.LiftAsync(AgentOptions(settings), logs.CreateLogger(typeof(NodeAgentService).FullName!), token);
@@ -142,7 +144,7 @@ static class OrchdHost
         ConfigureConnections = membership is null ? null : membership.Files.Secure,
         Labels = WithRoles(settings),
         Taints = settings.Taints,
-        SystemReserved = settings.SystemReserved,
+        SystemReserved = SystemReserve.WithDefaults(settings.SystemReserved, settings.Server, settings.Ingress is not null, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes),
         ImageGcHighPercent = settings.ImageGcHighPercent,
         BuildCacheBytes = settings.BuildCacheBytes,
         BuildMemoryBytes = settings.BuildMemoryBytes,

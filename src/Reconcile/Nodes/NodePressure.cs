@@ -19,10 +19,10 @@ public static class NodePressure
     public const int SystemCritical = 2_000_000_000;
 
     /// <summary>Evicting a smaller pod relieves no machine.</summary>
-    const long MinFreedMemory = 8 << 20;
+    const long MinFreedMemory = 8 << 20, MinFreedPids = 64;
 
     /// <summary>How long a node counts as short of something after it last was, so that pods don't go to and fro.</summary>
-    static readonly TimeSpan Transition = TimeSpan.FromMinutes(5);
+    public static readonly TimeSpan Transition = TimeSpan.FromMinutes(5);
 
     /// <summary>The pressures to tell of, by what was short when.</summary>
     public static IReadOnlyList<string> Told(IReadOnlyDictionary<Signal, DateTimeOffset> lastShort, DateTimeOffset now) =>
@@ -43,16 +43,26 @@ public static class NodePressure
 
     /// <summary>
     /// The pod to evict next: of those that take more than they requested before the others, then by priority, then the one that takes most above its
-    /// request. For memory, only a pod that is a cause is evicted. Null when none may be.
+    /// request. For memory and process IDs, only a pod that is a cause is evicted. Null when none may be.
     /// </summary>
     public static PodConsumption? Victim(Signal signal, IEnumerable<PodConsumption> pods) => pods
         .Where(each => each.Pod.Spec.Priority is not >= SystemCritical)
         .Where(each => signal != Signal.Memory || (Excess(signal, each) > 0 && each.Memory >= MinFreedMemory))
+        .Where(each => signal != Signal.Pids || each.Pids >= MinFreedPids)
         .OrderByDescending(each => Excess(signal, each) > 0 || signal is Signal.Pids or Signal.Inodes)
         .ThenBy(each => each.Pod.Spec.Priority ?? 0)
         .ThenByDescending(each => Excess(signal, each))
         .ThenBy(each => each.Pod.Metadata.Uid, StringComparer.Ordinal)
         .FirstOrDefault();
+
+    /// <summary>Names the pod that uses most memory beyond its request, or most process IDs.</summary>
+    public static string Culprit(Signal signal, IEnumerable<PodConsumption> pods) => pods.MaxBy(each => Excess(signal, each)) switch
+    {
+        { Pod: var pod, Pids: >= MinFreedPids and var pids } when signal == Signal.Pids => $"pod {pod.Namespace}/{pod.Name} has {pids} processes and threads",
+        { Pod: var pod } top when signal == Signal.Memory && Excess(signal, top) >= MinFreedMemory =>
+            $"pod {pod.Namespace}/{pod.Name} uses {ByteSize.Text(top.Memory)} of memory, and requests {ByteSize.Text(Requested(pod, ResourceNames.Memory))}",
+        _ => signal == Signal.Pids ? "no pod has many processes; see the machine's other programs" : "all pods are within their memory requests; see the machine's other programs",
+    };
 
     /// <summary>What the pod's status says of it.</summary>
     public static string Message(Threshold threshold, Supply supply, PodConsumption victim)

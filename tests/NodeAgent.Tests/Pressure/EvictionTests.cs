@@ -89,7 +89,8 @@ public sealed class EvictionTests
         var supplies = Supplies.Read(Path.GetTempPath());
         Assert.All(supplies.Values.Where(supply => supply.Capacity > 0), supply => Assert.InRange(supply.Available, 1, supply.Capacity));
         Assert.Equal(new DriveInfo(Path.GetTempPath()).TotalSize, supplies[Signal.Disk].Capacity);
-        Assert.Equal(new Supply(32_000, 32_768), Supplies.Pids("0.10 0.20 0.30 2/768 4711\n", "32768\n"));
+        Assert.Equal(new Supply(32_000, 32_768), Supplies.Pids("0.10 0.20 0.30 2/768 4711\n", 32_768));
+        Assert.Equal(supplies[Signal.Pids].Capacity - 1000, Supplies.Read(Path.GetTempPath(), 1000)[Signal.Pids].Capacity);
     }
 
     [Theory]

@@ -28,6 +28,19 @@ public sealed class NodeOptionTests
     public void A_reserve_that_can_t_be_read_is_named(string reserved, string said) => Assert.StartsWith(said, SystemReserve.ProblemOf(reserved));
 
     [Theory]
+    [InlineData("", false, 2048, 128, 1000)]
+    [InlineData("cpu=1", true, 2048, 384, 1000)]
+    [InlineData("", true, 512, 128, 1000)]
+    [InlineData("memory=0,pid=5000", true, 2048, 0, 5000)]
+    public void The_daemons_have_a_reserve_unless_another_is_given(string given, bool hasAllRoles, long mebibytes, long reserved, long pids)
+    {
+        var text = SystemReserve.WithDefaults(given, hasAllRoles, hasAllRoles, mebibytes << 20);
+        var options = new NodeAgentOptions { NodeName = "n1", Address = IPAddress.Loopback, DataDirectory = "/d", RunDirectory = "/r", Servers = [], SystemReserved = text, EvictionHard = "" };
+        var left = SystemReserve.Allocatable(new Dictionary<string, Quantity> { ["memory"] = Quantity.FromBytes(mebibytes << 20) }, options);
+        Assert.Equal(((mebibytes - reserved) << 20, pids), (left["memory"].Units, SystemReserve.Pids(options)));
+    }
+
+    [Theory]
     [InlineData("dedicated=db:NoSchedule", "dedicated", "db", TaintEffect.NoSchedule)]
     [InlineData("example.com/gpu:NoExecute", "example.com/gpu", null, TaintEffect.NoExecute)]
     [InlineData("slow=:PreferNoSchedule", "slow", "", TaintEffect.PreferNoSchedule)]

@@ -40,6 +40,16 @@ public sealed class NodePressureTests
     {
         PodConsumption[] pods = [Pod("few", 0, 900, priority: 0) with { Pids = 3 }, Pod("many", 0, 1, priority: 0) with { Pids = 300 }, Pod("important", 0, 1, priority: 100) with { Pids = 3000 }];
         Assert.Equal("many", NodePressure.Victim(Signal.Pids, pods)?.Pod.Name);
+        Assert.Null(NodePressure.Victim(Signal.Pids, pods[..1])); // that would free nothing
+        Assert.EndsWith("/important has 3000 processes and threads", NodePressure.Culprit(Signal.Pids, pods));
+    }
+
+    [Fact]
+    public void The_culprit_of_a_memory_shortage_is_furthest_above_its_request_or_is_no_pod()
+    {
+        PodConsumption[] pods = [Pod("database", 1200 << 20, 1100 << 20, 0), Pod("leak", 32 << 20, 600 << 20, 0)];
+        Assert.EndsWith("/leak uses 600 MiB of memory, and requests 32 MiB", NodePressure.Culprit(Signal.Memory, pods));
+        Assert.StartsWith("all pods are within their memory requests", NodePressure.Culprit(Signal.Memory, pods[..1]));
     }
 
     [Fact]

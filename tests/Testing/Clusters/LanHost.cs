@@ -45,7 +45,7 @@ public sealed class LanHost
 
     public string RunDirectory => $"{_lan.Directory}/r{Number}";
 
-    public string CgroupRoot => $"{_lan.CgroupRoot}/h{Number}";
+    public string CgroupRoot { get => field ?? $"{_lan.CgroupRoot}/h{Number}"; set; }
 
     /// <summary>In place of /var/log, and shared by all hosts. Given as a variable, which earlier releases ignore.</summary>
     public string PodLogDirectory => $"{_lan.Directory}/var-log";
@@ -151,7 +151,11 @@ public sealed class LanHost
     public Task<ShellResult> ResetAsync() => Namespace.TryAsync([Programs.Orchd, "reset", "--yes", .. Places]);
 
     /// <summary>The processes of this host's containers, or of one pod's.</summary>
-    public IReadOnlyList<int> Containers(string podUid = "") => Leftovers.ProcessesIn(podUid.Length > 0 ? $"{CgroupRoot}/{podUid}" : CgroupRoot);
+    public IReadOnlyList<int> Containers(string podUid = "") =>
+        [.. Leftovers.ProcessesIn(podUid.Length > 0 ? $"{CgroupRoot}/{podUid}" : CgroupRoot).Except(BackgroundProcesses())];
+
+    /// <summary>Those of backups and replication.</summary>
+    public IReadOnlyList<int> BackgroundProcesses() => Leftovers.ProcessesIn($"{CgroupRoot}/background");
 
     /// <summary>The first process of each: the others come and go, as a server's that forks for every request. By number and start time, so that a later process of the same number is another one.</summary>
     public IReadOnlyList<(int Process, string Started)> FirstProcesses(string podUid = "") => [.. Containers(podUid).Where(IsFirst).Select(process => (process, StartOf(process)))];

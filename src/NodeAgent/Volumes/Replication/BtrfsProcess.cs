@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Orchestrator.Contracts;
 using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Volumes.Replication;
@@ -14,7 +15,7 @@ sealed class BtrfsProcess : IAsyncDisposable
 
     BtrfsProcess(string verb, string[] arguments)
     {
-        (_verb, _process) = (verb, ExternalProgram.Start(["btrfs", verb, "--quiet", .. arguments]));
+        (_verb, _process) = (verb, ExternalProgram.Start(["btrfs", verb, "--quiet", .. arguments]).InBackground());
         _errors = _process.StandardError.ReadToEndAsync(); // it stops at its first error
     }
 

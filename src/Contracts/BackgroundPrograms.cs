@@ -1,0 +1,17 @@
+using System.Diagnostics;
+
+namespace Orchestrator.Contracts;
+
+/// <summary>The programs of backups, replication and certificates. They must not get the daemon's priority.</summary>
+public static class BackgroundPrograms
+{
+    /// <summary>Set once by the daemon, which knows the cgroups of this machine.</summary>
+    public static Action<Process>? Lower { get; set; }
+
+    /// <summary>Ranks a program that has just been started below the daemon and the pods.</summary>
+    public static Process InBackground(this Process process)
+    {
+        Lower?.Invoke(process);
+        return process;
+    }
+}
