@@ -82,7 +82,11 @@ public sealed class FutureRevisionException(long revision, long newest)
 
 /// <summary>An object, or a transaction as a whole, is larger than it may be.</summary>
 public sealed class CommandTooLargeException(string what, int bytes, int limit)
-    : ArgumentException($"{what} has {bytes} bytes; at most {limit} are allowed.");
+    : ArgumentException($"{what} has {bytes} bytes; at most {limit} are allowed.")
+{
+    /// <summary>Each object fits, so smaller transactions would do.</summary>
+    public bool CanBeSplit => limit == Batch.MaxCommandBytes;
+}
 
 /// <summary>The members of the cluster can't be changed as was asked; they are as they were.</summary>
 public sealed class MembershipException(string why) : InvalidOperationException(why);

@@ -46,10 +46,10 @@ public sealed partial class ClusterService
         {
             outcomes.Add(await pipeline.WriteAsync(write with { DryRun = request.DryRun }, context.CancellationToken));
         }
-        catch (CommandTooLargeException) when (scope.Name.Length == 0 && whole is var (steps, part))
+        catch (CommandTooLargeException large) when (large.CanBeSplit && scope.Name.Length == 0 && whole is var (steps, part))
         {
             // All of it has passed authorization and admission.
-            await WriteInPartsAsync(context, Rollbacks.RollbackOrder.Of(steps), outcomes, (draft, keys) =>
+            await WriteInPartsAsync(context, Rollbacks.WriteOrder.Of(steps), outcomes, "the rollback is partly done; repeat it with the same point in time to finish it", (draft, keys) =>
             {
                 var decision = part(draft, keys);
                 reply.DataEffects.AddRange([.. decision.Claims.Effects.Except(reply.DataEffects)]);
@@ -63,27 +63,6 @@ public sealed partial class ClusterService
         reply.Revision = request.DryRun ? outcomes[^1].Before.Revision : outcomes[^1].Revision;
         return reply;
     });
-
-    /// <summary>Halves the groups until they fit in a transaction.</summary>
-    async Task WriteInPartsAsync(ServerCallContext context, ResourceKey[][] groups, List<WriteOutcome> done, Action<Draft, HashSet<ResourceKey>> decode)
-    {
-        foreach (var half in groups.Chunk((groups.Length + 1) / 2))
-        {
-            HashSet<ResourceKey> keys = [.. half.SelectMany(group => group)];
-            try
-            {
-                done.Add(await pipeline.WriteAsync(Write(context, "", draft => decode(draft, keys)), context.CancellationToken));
-            }
-            catch (CommandTooLargeException) when (half.Length > 1)
-            {
-                await WriteInPartsAsync(context, half, done, decode);
-            }
-            catch (Exception failure) when (done.Count > 0 && (failure as RpcException ?? RpcErrors.Translation(failure)) is { Status: var status })
-            {
-                throw new RpcException(new Status(status.StatusCode, $"the rollback is partly done; repeat it with the same point in time to finish it: {status.Detail}"));
-            }
-        }
-    }
 
     static bool Changes(Rollbacks.Rollback.Step step) => step.Action != Rollbacks.Rollback.Action.Left;
 

@@ -22,9 +22,21 @@ public sealed partial class ClusterService
             if (request.Objects.Count == 0)
                 throw RpcErrors.Invalid("the request contains no objects");
             var objects = request.Objects.Select(each => each.Memory).ToList();
-            var write = Write(context, request.RequestId, draft => ManifestWrites.Apply(draft, objects));
-            var outcome = await pipeline.WriteAsync(write with { DryRun = request.DryRun }, context.CancellationToken);
-            return outcome.ToApplyReply(clock.GetUtcNow(), stored: !request.DryRun, VisibleTo(context));
+            List<WriteStep> steps = [];
+            var write = Write(context, request.RequestId, draft =>
+            {
+                ManifestWrites.Apply(draft, objects);
+                steps = draft.Steps;
+            }) with { DryRun = request.DryRun };
+            try
+            {
+                var outcome = await pipeline.WriteAsync(write, context.CancellationToken);
+                return outcome.ToApplyReply(clock.GetUtcNow(), stored: !request.DryRun, VisibleTo(context));
+            }
+            catch (Store.CommandTooLargeException large) when (large.CanBeSplit)
+            {
+                return await ApplyInPartsAsync(context, objects, steps);
+            }
         });
 
     public override Task<PatchReply> Patch(PatchRequest request, ServerCallContext context) =>

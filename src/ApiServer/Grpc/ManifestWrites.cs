@@ -14,13 +14,14 @@ namespace Orchestrator.ApiServer.Grpc;
 public static class ManifestWrites
 {
     /// <summary>Merges each object with the stored one, three ways, as <c>orch apply</c> does.</summary>
-    public static void Apply(Draft draft, IReadOnlyList<ReadOnlyMemory<byte>> objects)
+    /// <param name="takes">By index; null for all.</param>
+    public static void Apply(Draft draft, IReadOnlyList<ReadOnlyMemory<byte>> objects, Func<int, bool>? takes = null)
     {
         DefineKinds(draft, objects);
         HashSet<ResourceKey> named = [];
         for (var index = 0; index < objects.Count; index++)
         {
-            if (Read(draft, index, objects[index]) is not var (wanted, warnings))
+            if (takes?.Invoke(index) == false || Read(draft, index, objects[index]) is not var (wanted, warnings))
                 continue;
             var key = wanted.Resource.Key;
             if (!named.Add(key))

@@ -164,7 +164,7 @@ sealed class RegistryServers : IAsyncDisposable, INodeGateway, IClusterMetrics
             kestrel.Listen(IPAddress.Loopback, 0, listen => listen.UseHttps(ApiTls.Options(gate)))
         );
         var services = builder.Services;
-        services.AddRouting().AddGrpc();
+        services.AddRouting().AddGrpc(grpc => grpc.MaxReceiveMessageSize = 16 << 20);
         services
             .AddApiServer(new ApiServerOptions(name))
             .AddSingleton(store)

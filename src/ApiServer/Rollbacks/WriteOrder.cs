@@ -1,4 +1,5 @@
 using Orchestrator.ApiServer.Access;
+using Orchestrator.ApiServer.Admission;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
@@ -7,8 +8,8 @@ using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.ApiServer.Rollbacks;
 
-/// <summary>Orders a rollback that needs several transactions, so that it is safe to stop after any of them. Pure.</summary>
-static class RollbackOrder
+/// <summary>Orders a rollback or an apply that needs several transactions, so that it is safe to stop after any of them. Pure.</summary>
+static class WriteOrder
 {
     enum Stage
     {
@@ -29,16 +30,28 @@ static class RollbackOrder
 
     /// <returns>The groups of objects that are written together, in order.</returns>
     public static ResourceKey[][] Of(IEnumerable<Rollback.Step> steps) =>
+        InStages(
+            from step in steps
+            where step.Action != Rollback.Action.Left
+            let key = (step.After ?? step.Before)!.Key // a step has at least one
+            select (key, StageOf(key.Kind, step.After))
+        );
+
+    /// <returns>The same as indexes of a request's objects.</returns>
+    public static int[][] Of(IEnumerable<WriteStep> steps) =>
+        InStages(steps.Select(step => (step.Index, StageOf(step.Key?.Kind, step.Resource))));
+
+    static T[][] InStages<T>(IEnumerable<(T Item, Stage Stage)> items) =>
         [
-            .. steps
-                .Where(step => step.Action != Rollback.Action.Left)
-                .GroupBy(StageOf, step => (step.After ?? step.Before)!.Key) // a step has at least one
+            .. items
+                .GroupBy(each => each.Stage, each => each.Item)
                 .OrderBy(stage => stage.Key)
                 .SelectMany(stage => stage.Chunk(stage.Key == Stage.Access ? stage.Count() : 1)),
         ];
 
-    static Stage StageOf(Rollback.Step step) =>
-        (step.After ?? step.Before)?.Key.Kind switch
+    /// <param name="after">Null for a deletion.</param>
+    static Stage StageOf(string? kind, Resource? after) =>
+        kind switch
         {
             Namespace.KindName
             or PodIdentity.AccountKind
@@ -46,11 +59,12 @@ static class RollbackOrder
             or RbacPolicy.RoleBinding
             or RbacPolicy.ClusterRole
             or RbacPolicy.ClusterRoleBinding => Stage.Access,
-            _ when step.After is null => Stage.Deletions,
+            _ when after is null => Stage.Deletions,
             PersistentVolumeClaim.KindName => Stage.Claims,
+            Crds.StorageName => Stage.Others,
             ResourceQuota.KindName => Stage.Quotas,
             // An operator may start pods for a custom resource.
-            _ when step.After is Unstructured || WorkloadTraits.IsWorkload(step.After) => Stage.Workloads,
+            _ when after is Unstructured || WorkloadTraits.IsWorkload(after) => Stage.Workloads,
             _ => Stage.Others,
         };
 }
