@@ -1,3 +1,4 @@
+using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
@@ -10,13 +11,19 @@ public sealed class PendingPods(ClusterState state, Resource owner, PodTemplate 
 {
     public const int DefaultLimit = 500;
 
-    // A PodGroup is placed only when all its members exist.
-    readonly int _limit = int.Max(
-        DefaultLimit,
-        template.Metadata.Labels.GetValueOrDefault(PodGroup.Label) is { } group
-            ? state.Find<PodGroup>(PodGroup.KindName, owner.Namespace, group)?.Spec.MinMember ?? 0
-            : 0
-    );
+    /// <summary>Of large pods fewer may wait. That also keeps their creation within one transaction.</summary>
+    const int MaxBytes = 4 << 20;
+
+    // A PodGroup is placed only when all its members exist. Computed only if pods are missing.
+    int Limit =>
+        field > 0
+            ? field
+            : field = int.Max(
+                int.Clamp(MaxBytes / ModelJson.Encode(template).Length, 1, DefaultLimit),
+                template.Metadata.Labels.GetValueOrDefault(PodGroup.Label) is { } group
+                    ? state.Find<PodGroup>(PodGroup.KindName, owner.Namespace, group)?.Spec.MinMember ?? 0
+                    : 0
+            );
 
     int _count;
     bool _hasUnschedulable;
@@ -25,7 +32,7 @@ public sealed class PendingPods(ClusterState state, Resource owner, PodTemplate 
     /// <summary>Why pods were deferred; null if none was, or if the scheduler has just not caught up.</summary>
     public string? Refusal =>
         _hasDeferred && _hasUnschedulable
-            ? $"{_limit} pods already wait for a node; more are created as those are placed"
+            ? $"{Limit} pods already wait for a node; more are created as those are placed"
             : null;
 
     /// <summary>Counts those of the owner's pods that wait.</summary>
@@ -42,7 +49,7 @@ public sealed class PendingPods(ClusterState state, Resource owner, PodTemplate 
     /// <returns>How many of the wanted pods may be created now.</returns>
     public int Reserve(int wanted)
     {
-        var granted = int.Clamp(_limit - _count, 0, int.Max(0, wanted));
+        var granted = wanted > 0 ? int.Clamp(Limit - _count, 0, wanted) : 0;
         _count += granted;
         _hasDeferred |= granted < wanted;
         return granted;

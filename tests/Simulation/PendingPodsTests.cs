@@ -43,6 +43,20 @@ public sealed class PendingPodsTests : ControllerScenario
     }
 
     [Fact]
+    public void Of_large_pods_fewer_wait()
+    {
+        var template = Template.Replace(
+            "app: typo}",
+            $"app: typo}}, annotations: {{a: {new string('a', 200_000)}}}",
+            StringComparison.Ordinal
+        );
+        Api.Apply(
+            $"{{apiVersion: apps/v1, kind: ReplicaSet, metadata: {{name: typo}}, spec: {{replicas: 100000, {Selector}, {template}}}}}"
+        );
+        Assert.Equal((2, 20), (Cluster.Ready.Count, Waiting));
+    }
+
+    [Fact]
     public void The_first_pod_of_a_StatefulSet_is_replaced_although_the_limit_is_reached()
     {
         Api.Apply(

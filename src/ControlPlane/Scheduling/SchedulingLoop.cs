@@ -24,6 +24,9 @@ sealed partial class SchedulingLoop(ClusterStore store, TimeProvider clock, ILog
     /// <summary>How soon a round that the store refused is repeated.</summary>
     static readonly TimeSpan Again = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>Statuses that one round writes.</summary>
+    internal const int MaxExplained = 64;
+
     const string Author = Reconcile.Events.ChangeEvents.SchedulerAuthor;
 
     /// <summary>The kinds whose changes may let a pod be placed.</summary>
@@ -59,9 +62,11 @@ sealed partial class SchedulingLoop(ClusterStore store, TimeProvider clock, ILog
         {
             var writes = Bindings.Together([.. decisions.OfType<Placed>()]).Select(placed => BindAsync(state, placed, writer, token))
                 .Concat(decisions.OfType<Preempting>().Select(preempting => PreemptAsync(preempting, writer, token)))
-                .Concat(decisions.OfType<Unplaced>().Select(unplaced => ExplainAsync(unplaced, writer, token)));
-            var written = await Task.WhenAll(writes.ToList());
-            return written.All(done => done);
+                .ToList();
+
+            // Each of these changes a pod, or fails because one has changed, so the next round follows at once.
+            await Task.WhenAll([.. writes, .. ToExplain(decisions).Select(each => ExplainAsync(each.Pod, each.Message, writer, token))]);
+            return writes.TrueForAll(write => write.Result);
         }
         catch (StoreUnavailableException unavailable)
         {
@@ -84,11 +89,16 @@ sealed partial class SchedulingLoop(ClusterStore store, TimeProvider clock, ILog
         return true;
     }
 
-    async Task<bool> ExplainAsync(Unplaced unplaced, LeaderWriter writer, CancellationToken token)
+    /// <summary>The pods whose reason is outdated. Workloads take turns, and no pod waits for the statuses of another's backlog.</summary>
+    internal static IEnumerable<(Pod Pod, string Message)> ToExplain(IEnumerable<Decision> decisions) => decisions.OfType<Unplaced>()
+        .GroupBy(each => each.Pod.Metadata.Controller()?.Uid ?? each.Pod.Namespace)
+        .SelectMany(workload => workload.Select(each => (each.Pod, Message: each.Summary()))
+            .Where(each => each.Pod.Status.Conditions.Find(PodConditions.PodScheduled) is not { Status: ConditionStatus.False } present || present.Message != each.Message)
+            .Take(MaxExplained).Index())
+        .OrderBy(each => each.Index).Take(MaxExplained).Select(each => each.Item);
+
+    async Task<bool> ExplainAsync(Pod pod, string message, LeaderWriter writer, CancellationToken token)
     {
-        var (pod, message) = (unplaced.Pod, unplaced.Summary());
-        var present = pod.Status.Conditions.Find(PodConditions.PodScheduled);
-        if (present is { Status: ConditionStatus.False } && present.Message == message) return true;
         NotBound(pod.Key, message);
         var explained = pod with { Status = Bindings.Waiting(pod.Status, message, clock.GetUtcNow()) };
         return await writer.WriteAsync([new UpdateStatus(explained)], Author, token) is Applied;

@@ -102,7 +102,7 @@ public static class StatefulSetReconciler
                 if (_ordered && set.FollowsKubernetes() && AwaitsPredecessor(pod)) return;
                 Operations.AddRange(claims.ScaledAway(pod.Name));
                 Remove(pod, "exceeds the replica count");
-                if (_ordered) return;
+                if (_ordered || Operations.Count >= BatchSize) return;
             }
 
             if (Operations.Count == 0 && set.Spec.UpdateStrategy.Type == UpdateStrategyType.RollingUpdate) Renew(end);
