@@ -33,6 +33,15 @@ public sealed class IdleHostTests
         Assert.Equal(expected, due.ToArray());
     }
 
+    [Fact]
+    public void A_burst_is_collected_once_as_soon_as_it_ends()
+    {
+        IdleCollector collector = new();
+        long[] allocatedMiB = [30, 31, 131, 231, 232, 233, 300, 301];
+        var due = allocatedMiB.Where(each => collector.IsDue(each << 20, 20 << 20, collector.IsBurstOver(each << 20)));
+        Assert.Equal([31, 232], due.ToArray());
+    }
+
     [Theory]
     [InlineData(400, new[] { 3, 6 })]
     [InlineData(2_500, new[] { 1, 2, 3, 4, 5, 6 })]

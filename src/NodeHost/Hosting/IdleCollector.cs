@@ -23,7 +23,12 @@ sealed class IdleCollector
     /// <summary>Collecting this much garbage takes about a millisecond.</summary>
     const long MinYoungBytes = 1 << 20;
 
+    /// <summary>Allocated in busy intervals in a row. So much is collected as soon as they end.</summary>
+    const long BurstBytes = 128 << 20;
+
     long _atCheck;
+    long _atBurstCheck;
+    long _burst;
     long _atYoungCheck;
     long _atCollection;
     long _intervals = MinIntervals;
@@ -38,11 +43,14 @@ sealed class IdleCollector
         {
             var allocated = GC.GetTotalAllocatedBytes();
             var isYoungDue = collector.IsYoungDue(allocated);
-            if (mayPause() && collector.IsDue(allocated, GC.GetTotalMemory(false)))
+            var isBurstOver = collector.IsBurstOver(allocated);
+            if (mayPause() && collector.IsDue(allocated, GC.GetTotalMemory(false), isBurstOver))
             {
                 GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
                 _ = Edge.Libc.MallocTrim(0); // what the JIT and OpenSSL have freed
             }
+            else if (isBurstOver) // without a pause; what is left may then be small enough to compact
+                GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
             else if (isYoungDue)
                 GC.Collect(0);
         }
@@ -59,14 +67,24 @@ sealed class IdleCollector
         return garbage < IdleBytes;
     }
 
+    /// <summary>True in the first idle interval after a burst. Called once per interval.</summary>
+    /// <param name="allocatedBytes">Since the process started.</param>
+    public bool IsBurstOver(long allocatedBytes)
+    {
+        var (garbage, burst) = (allocatedBytes - _atBurstCheck, _burst);
+        (_atBurstCheck, _burst) = (allocatedBytes, garbage < IdleBytes ? 0 : burst + garbage);
+        return garbage < IdleBytes && burst >= BurstBytes;
+    }
+
     /// <summary>Called once per interval.</summary>
     /// <param name="allocatedBytes">Since the process started.</param>
-    public bool IsDue(long allocatedBytes, long heapBytes)
+    public bool IsDue(long allocatedBytes, long heapBytes, bool isBurstOver = false)
     {
         var isIdle = allocatedBytes - _atCheck < IdleBytes;
         _atCheck = allocatedBytes;
         _intervals++;
-        var isWorthIt = _intervals >= MinIntervals && allocatedBytes - _atCollection >= MinGarbageBytes;
+        var isWorthIt =
+            (isBurstOver || _intervals >= MinIntervals) && allocatedBytes - _atCollection >= MinGarbageBytes;
         if (!isIdle || !isWorthIt || heapBytes > MaxHeapBytes)
             return false;
         (_atCollection, _intervals) = (allocatedBytes, 0);
