@@ -1,0 +1,101 @@
+using System.Globalization;
+using System.Text;
+using Orchestrator.Testing.Clusters;
+
+namespace Orchestrator.Cluster.Neighbours;
+
+/// <summary>
+/// Makes hosts machines of 2 GiB. The daemons and the pods of each share one capped cgroup, with the CPU weight of the
+/// units, and its /proc/meminfo shows that cgroup, as in an LXC container.
+/// </summary>
+sealed class SmallMachines : IAsyncDisposable
+{
+    const long MemoryBytes = 2L << 30;
+    const int DiskMebibytes = 3072;
+    const string Mount = "/sys/fs/cgroup";
+
+    static readonly bool IsV2 = File.Exists($"{Mount}/cgroup.controllers");
+
+    readonly string _parent = $"/orch-machines-{Guid.NewGuid():N}";
+    readonly List<LanHost> _hosts = [];
+    readonly List<Task> _updates = [];
+    readonly CancellationTokenSource _over = new();
+
+    public async Task PrepareAsync(LanHost host)
+    {
+        var (machine, files) = (MachineOf(host), $"{host.DataDirectory}.machine");
+        _hosts.Add(host);
+        host.CgroupRoot = $"{machine}/pods";
+        Directory.CreateDirectory(In("memory", $"{machine}/daemons"));
+        Directory.CreateDirectory(In("cpu", $"{machine}/daemons"));
+        foreach (var group in IsV2 ? (string[])[_parent, machine] : [])
+            File.WriteAllText($"{Mount}{group}/cgroup.subtree_control", "+cpu +memory +pids");
+        File.WriteAllText(In("memory", $"{machine}/memory.{(IsV2 ? "max" : "limit_in_bytes")}"), $"{MemoryBytes}");
+        File.WriteAllText(In("cpu", $"{machine}/daemons/cpu.{(IsV2 ? "weight" : "shares")}"), IsV2 ? "1000" : "10240");
+        await host.MountExt4Async(DiskMebibytes);
+
+        _updates.Add(UpdateAsync(machine, $"{files}.meminfo"));
+        host.Orchd = $"{files}.sh";
+        File.WriteAllText(
+            host.Orchd,
+            $"""
+            #!/bin/sh -e
+            echo $$ >{In("memory", machine)}/daemons/cgroup.procs
+            echo $$ >{In("cpu", machine)}/daemons/cgroup.procs
+            exec unshare --mount sh -ec 'mount --bind {files}.meminfo /proc/meminfo; exec "$@"' sh {Programs.Orchd} "$@"
+            """
+        );
+        await Shell.RunAsync("chmod", "+x", host.Orchd);
+    }
+
+    /// <summary>What the kernel can't reclaim of each machine's daemons, with the edge process and the shims.</summary>
+    public long[] DaemonBytes() =>
+        [.. _hosts.Select(host => Statistic($"{MachineOf(host)}/daemons", "anon", "rss", "shmem"))];
+
+    /// <summary>After the cluster's teardown.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _over.CancelAsync();
+        await Task.WhenAll(_updates);
+        _over.Dispose();
+        foreach (var group in _hosts.SelectMany(host => (string[])[$"{MachineOf(host)}/daemons", MachineOf(host)]))
+            Leftovers.RemoveEmptyCgroup(group);
+        Leftovers.RemoveEmptyCgroup(_parent);
+    }
+
+    // In place and with a fixed width, because the mount holds the inode and a reader must find whole lines.
+    async Task UpdateAsync(string machine, string path)
+    {
+        using var file = File.OpenHandle(path, FileMode.Create, FileAccess.Write);
+        using PeriodicTimer timer = new(TimeSpan.FromMilliseconds(200));
+        var others = string.Concat(
+            File.ReadLines("/proc/meminfo")
+                .Where(line => !line.StartsWith("Mem", StringComparison.Ordinal))
+                .Select(line => line + "\n")
+        );
+        do
+        {
+            var used = Number(
+                File.ReadAllText(In("memory", $"{machine}/memory.{(IsV2 ? "current" : "usage_in_bytes")}"))
+            );
+            var prefix = IsV2 ? "" : "total_";
+            var available = MemoryBytes - used + Statistic(machine, $"{prefix}active_file", $"{prefix}inactive_file");
+            var text =
+                $"MemTotal: {MemoryBytes >> 10, 14} kB\nMemFree: {long.Max(0, MemoryBytes - used) >> 10, 14} kB\n"
+                + $"MemAvailable: {long.Max(0, available) >> 10, 14} kB\n{others}";
+            RandomAccess.Write(file, Encoding.ASCII.GetBytes(text), 0);
+        } while (!_over.IsCancellationRequested && await timer.WaitForNextTickAsync());
+    }
+
+    string MachineOf(LanHost host) => $"{_parent}/{host.Name}";
+
+    static string In(string controller, string path) => $"{Mount}{(IsV2 ? "" : $"/{controller}")}{path}";
+
+    static long Statistic(string group, params string[] keys) =>
+        File.ReadLines(In("memory", $"{group}/memory.stat"))
+            .Select(line => line.Split(' '))
+            .Where(row => keys.Contains(row[0]))
+            .Sum(row => Number(row[1]));
+
+    static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);
+}
