@@ -31,6 +31,7 @@ public sealed class TimingRuleTests
         "PodFeed.Gathering",
         "PodTokens.Retry",
         "RoutesService.Between",
+        "RoutesService.MaxBehind",
         "SessionPatience.EachNode",
         "SiloHost.Again",
         "SiloHost.Goodbye",
@@ -49,7 +50,6 @@ public sealed class TimingRuleTests
         "Cluster/Ssh/LifecycleTests.cs", // the restart grace, as a changed option
         "Cluster/StableAddressTests.cs", // the restart grace of the virtual IP
         "Cluster/StartTests.cs", // the options' ranges
-        "Cluster/UpgradeTests.cs", // the fence of the earlier release is shorter than a restart of an unoptimized build
     ];
 
     [Fact]
