@@ -13,15 +13,31 @@ static class FailoverChecks
         ); // every object has one
 
     /// <summary>At every revision from the first on, at least so many pods of an app were ready, and at most so many were meant to stay.</summary>
-    public static async Task AssertAlwaysAsync(TestCluster cluster, string app, long first, int least, int most)
+    /// <param name="silent">A pod on this host and its substitute count as one replica.</param>
+    public static async Task AssertAlwaysAsync(
+        TestCluster cluster,
+        string app,
+        long first,
+        int least,
+        int most,
+        string? silent = null
+    )
     {
         var last = await RevisionAsync(cluster);
         Assert.True(last > first);
         for (var revision = first; revision <= last; revision++)
         {
             var there = (await PodView.OfAppAsync(cluster, app, revision)).Where(pod => !pod.GoesAway).ToList();
+            var replicas = there
+                .GroupBy(pod =>
+                    silent is not null
+                    && there.Exists(original => original.Name == pod.SubstituteFor && original.Node == silent)
+                        ? pod.SubstituteFor
+                        : pod.Name
+                )
+                .ToList();
             Assert.True(
-                there.Count <= most && there.Count(pod => pod.Ready) >= least,
+                replicas.Count <= most && replicas.Count(pods => pods.Any(pod => pod.Ready)) >= least,
                 $"at {revision}: {string.Join(", ", there)}"
             );
         }

@@ -67,6 +67,6 @@ public sealed class LeaderLossTests(LeaderLossTests.SlowRestart reusable) : ICla
         var after = await PodView.ReadyAsync(cluster, "bounded", Replicas);
         Assert.Empty(before.Select(pod => pod.Uid).Intersect(after.Select(pod => pod.Uid)));
 
-        await AssertAlwaysAsync(cluster, "bounded", first, Least, Most);
+        await AssertAlwaysAsync(cluster, "bounded", first, Least, Most, silent: leader.Name);
     }
 }

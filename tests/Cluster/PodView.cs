@@ -4,7 +4,7 @@ using Orchestrator.Testing.Clusters;
 namespace Orchestrator.Cluster;
 
 /// <summary>What orch shows of a pod, as far as the tests ask for it.</summary>
-sealed record PodView(string Name, string Uid, string App, string? Node, string? Ip, string? Phase, bool Ready, bool GoesAway, int Restarts)
+sealed record PodView(string Name, string Uid, string App, string? Node, string? Ip, string? Phase, bool Ready, bool GoesAway, int Restarts, string? SubstituteFor)
 {
     public static async Task<IReadOnlyList<PodView>> OfAppAsync(TestCluster cluster, string app, string @namespace = "default") => [.. (await cluster.ListAsync("pods", "-n", @namespace, "-l", $"app={app}")).Select(Read)];
 
@@ -41,6 +41,7 @@ sealed record PodView(string Name, string Uid, string App, string? Node, string?
             (string?)status?["phase"],
             ready,
             pod["metadata"]?["deletionTimestamp"] is not null,
-            (int?)status?["containerStatuses"]?[0]?["restartCount"] ?? 0);
+            (int?)status?["containerStatuses"]?[0]?["restartCount"] ?? 0,
+            (string?)pod["metadata"]?["annotations"]?["node.orchestrator/substitute-for"]);
     }
 }
