@@ -38,7 +38,7 @@ public sealed class IdleHostTests
     {
         IdleCollector collector = new();
         long[] allocatedMiB = [30, 31, 131, 231, 232, 233, 300, 301];
-        var due = allocatedMiB.Where(each => collector.IsDue(each << 20, 20 << 20, collector.IsBurstOver(each << 20)));
+        var due = allocatedMiB.Where(each => IsDue(collector, each, heapMiB: 20));
         Assert.Equal([31, 232], due.ToArray());
     }
 
@@ -48,7 +48,7 @@ public sealed class IdleHostTests
         IdleCollector collector = new();
         (long Allocated, long Heap)[] mebibytes = [(30, 20), (31, 20), (331, 200), (332, 200), (333, 20), (340, 20)];
         var due = mebibytes.Where(each =>
-            collector.IsDue(each.Allocated << 20, each.Heap << 20, collector.IsBurstOver(each.Allocated << 20))
+            IsDue(collector, each.Allocated, each.Heap)
         );
         Assert.Equal([31, 333], due.Select(each => each.Allocated).ToArray());
     }
@@ -72,4 +72,18 @@ public sealed class IdleHostTests
                 .Select(name => name.Name)
                 .Intersect(AssemblyPreload.Unused)
         );
+
+    [Fact]
+    public void A_server_that_may_not_pause_collects_in_the_background_for_a_while_after_a_burst()
+    {
+        IdleCollector collector = new();
+        var owed = Enumerable.Range(0, 30).Where(check => collector.IsOwed((200L + check) << 20));
+        Assert.Equal(Enumerable.Range(1, Contracts.BackgroundCollection.Rounds), owed.ToArray());
+    }
+
+    static bool IsDue(IdleCollector collector, long allocatedMiB, long heapMiB)
+    {
+        collector.IsOwed(allocatedMiB << 20);
+        return collector.IsDue(allocatedMiB << 20, heapMiB << 20);
+    }
 }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Hosting;
+using Orchestrator.Contracts;
 using Orchestrator.Contracts.Outcomes;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
@@ -30,13 +31,10 @@ sealed class MemoryGuard(ClusterStore store, OutcomeLog outcomes, ControlPlaneOp
     /// <summary>Less is not worth the pauses of the collections.</summary>
     const long MinReleasedBytes = 32 << 20;
 
-    const int Returns = 6,
-        YoungPerReturn = 24;
-
     /// <summary>A watcher that is further behind a mass deletion lists again.</summary>
     static readonly TimeSpan WatcherLag = TimeSpan.FromSeconds(15);
 
-    static readonly TimeSpan BetweenReturns = TimeSpan.FromSeconds(11);
+    static readonly TimeSpan BetweenReturns = TimeSpan.FromSeconds(5);
 
     /// <summary>Collections take at most a tenth of the time.</summary>
     const int RestPerPause = 10;
@@ -64,18 +62,19 @@ sealed class MemoryGuard(ClusterStore store, OutcomeLog outcomes, ControlPlaneOp
         }
     }
 
-    // The runtime frees old objects only under load, each thread's pooled buffers only half a minute after a full
-    // collection has seen them unused, and free regions only some twenty collections later.
+    // The runtime frees old objects only under load. Every third round compacts, if this server may.
     void ReturnDeleted(bool isBusy)
     {
         _releasedBytes += store.SettleHistory(clock.GetUtcNow() - WatcherLag);
         if (_releasedBytes >= MinReleasedBytes)
-            (_returnsLeft, _releasedBytes) = (Returns, 0);
+            (_returnsLeft, _releasedBytes) = (BackgroundCollection.Rounds, 0);
         if (isBusy || _returnsLeft == 0 || clock.GetElapsedTime(_collected.At) < BetweenReturns)
             return;
-        for (var round = 0; round < YoungPerReturn; round++)
-            GC.Collect(0);
-        Collect(heapBytes: _returnsLeft-- == Returns ? long.MaxValue : LastLiveBytes());
+        if (--_returnsLeft % 3 == 1 && MayCompact(LastLiveBytes(), store.IsSoleMember, store.IsSpare))
+            Collect(LastLiveBytes());
+        else
+            BackgroundCollection.Start();
+        _collected.At = clock.GetTimestamp();
     }
 
     static long LastLiveBytes() =>

@@ -32,10 +32,10 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
 
     public bool IsSoleMember => Opened.Store.IsSoleMember;
 
-    public bool MayPause(bool asLeader) =>
+    public bool MayPause =>
         IsSoleMember
         || (
-            (asLeader ? Opened.Store.AllRespond : Opened.Store.IsSpare)
+            Opened.Store.IsSpare
             && settings.Timing.ElectionTimeout > ClusterTiming.Stall
             && ServerFeatures.AllHave(Opened.Store.Current, ServerFeatures.SlowHeartbeats)
         );

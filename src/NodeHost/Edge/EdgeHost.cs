@@ -65,7 +65,7 @@ static class EdgeHost
         await using var ingress = settings.Ingress is null ? null : await startIngress(settings, listeners, log);
         listeners.CloseInheritedExcept([]);
         beforeReady?.Invoke();
-        await using var collector = IdleCollector.Start(AlignedTime.Instance, _ => true);
+        await using var collector = IdleCollector.Start(AlignedTime.Instance, () => true);
 
         TaskCompletionSource terminated = new(TaskCreationOptions.RunContinuationsAsynchronously),
             replaced = new(TaskCreationOptions.RunContinuationsAsynchronously);

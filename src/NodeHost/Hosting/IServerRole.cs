@@ -12,12 +12,11 @@ interface IServerRole : IServerCredentials, IDisposable
 
     bool IsSoleMember { get; }
 
+    /// <summary>Whether a blocking garbage collection can neither stall the cluster's writes nor cause an election.</summary>
+    bool MayPause { get; }
+
     /// <summary>Completes if the Raft log fails.</summary>
     Task<Exception> Failed { get; }
-
-    /// <summary>Whether a blocking garbage collection can cause no election.</summary>
-    /// <param name="asLeader">Even if it stalls the cluster's writes.</param>
-    bool MayPause(bool asLeader);
 
     /// <summary>Opens the store, which all other members need. It may start the agent first.</summary>
     Task OpenAsync(Membership membership, AgentHost? agent, CancellationToken token);

@@ -1,4 +1,4 @@
-using System.Globalization;
+using Orchestrator.Contracts;
 
 namespace Orchestrator.NodeHost.Hosting;
 
@@ -28,9 +28,6 @@ sealed class IdleCollector
     /// <summary>Allocated in busy intervals in a row. So much is collected as soon as they end.</summary>
     const long BurstBytes = 128 << 20;
 
-    /// <summary>Free heap that only a compaction returns. Less is not worth a leader's pause.</summary>
-    const long MuchBytes = 48 << 20;
-
     long _atCheck;
     long _atBurstCheck;
     long _burst;
@@ -38,11 +35,11 @@ sealed class IdleCollector
     long _atCollection;
     long _intervals = MinIntervals;
 
-    /// <summary>Since a burst, whose objects may leave the history only later.</summary>
-    bool _isOwed;
+    /// <summary>Background collections that are still due for the last burst, whose objects may leave the history only later.</summary>
+    int _owed;
 
-    /// <param name="mayPause">False while a pause could cost an election. Gets whether one would be short, and free much.</param>
-    public static ITimer Start(TimeProvider time, Func<bool, bool> mayPause)
+    /// <param name="mayPause">False while a pause could cost an election.</param>
+    public static ITimer Start(TimeProvider time, Func<bool> mayPause)
     {
         IdleCollector collector = new();
         return time.CreateTimer(_ => Check(), null, Interval, Interval);
@@ -51,24 +48,21 @@ sealed class IdleCollector
         {
             var allocated = GC.GetTotalAllocatedBytes();
             var isYoungDue = collector.IsYoungDue(allocated);
-            var isBurstOver = collector.IsBurstOver(allocated);
-            if (mayPause(IsCheapAndFreesMuch()) && collector.IsDue(allocated, GC.GetTotalMemory(false), isBurstOver))
-            {
+            var isOwed = collector.IsOwed(allocated);
+            if (mayPause() && collector.IsDue(allocated, GC.GetTotalMemory(false)))
                 GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-                _ = Edge.Libc.MallocTrim(0); // what the JIT and OpenSSL have freed
+            else if (isOwed) // what is left may then be small enough to compact
+                BackgroundCollection.Start();
+            else
+            {
+                if (isYoungDue)
+                    GC.Collect(0);
+                return;
             }
-            else if (isBurstOver) // without a pause; what is left may then be small enough to compact
-                GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
-            else if (isYoungDue)
-                GC.Collect(0);
+
+            _ = Edge.Libc.MallocTrim(0); // what the JIT and OpenSSL have freed
         }
     }
-
-    // The fourth field starts with the number of runnable threads, this one among them (proc_loadavg(5)).
-    static bool IsCheapAndFreesMuch() =>
-        GC.GetGCMemoryInfo().TotalCommittedBytes - GC.GetTotalMemory(false) >= MuchBytes
-        && int.Parse(File.ReadAllText("/proc/loadavg").Split(' ', '/')[3], CultureInfo.InvariantCulture)
-            <= Environment.ProcessorCount;
 
     /// <summary>Heartbeats would otherwise fill a young generation that is sized for load. Called once per interval.</summary>
     /// <param name="allocatedBytes">Since the process started.</param>
@@ -81,29 +75,30 @@ sealed class IdleCollector
         return garbage < IdleBytes;
     }
 
-    /// <summary>True in the first idle interval after a burst. Called once per interval.</summary>
+    /// <summary>True in the first idle intervals after a burst, until the heap is compacted. Called once per interval.</summary>
     /// <param name="allocatedBytes">Since the process started.</param>
-    public bool IsBurstOver(long allocatedBytes)
+    public bool IsOwed(long allocatedBytes)
     {
         var (garbage, burst) = (allocatedBytes - _atBurstCheck, _burst);
         (_atBurstCheck, _burst) = (allocatedBytes, garbage < IdleBytes ? 0 : burst + garbage);
-        var isOver = garbage < IdleBytes && burst >= BurstBytes;
-        _isOwed |= isOver;
-        return isOver;
+        if (garbage >= IdleBytes)
+            return false;
+        _owed = burst >= BurstBytes ? BackgroundCollection.Rounds : int.Max(0, _owed - 1);
+        return _owed > 0;
     }
 
     /// <summary>Called once per interval.</summary>
     /// <param name="allocatedBytes">Since the process started.</param>
-    public bool IsDue(long allocatedBytes, long heapBytes, bool isBurstOver = false)
+    public bool IsDue(long allocatedBytes, long heapBytes)
     {
         var isIdle = allocatedBytes - _atCheck < IdleBytes;
         _atCheck = allocatedBytes;
         _intervals++;
         var isWorthIt =
-            (isBurstOver || _isOwed || _intervals >= MinIntervals) && allocatedBytes - _atCollection >= MinGarbageBytes;
+            (_owed > 0 || _intervals >= MinIntervals) && allocatedBytes - _atCollection >= MinGarbageBytes;
         if (!isIdle || !isWorthIt || heapBytes > MaxHeapBytes)
             return false;
-        (_atCollection, _intervals, _isOwed) = (allocatedBytes, 0, false);
+        (_atCollection, _intervals, _owed) = (allocatedBytes, 0, 0);
         return true;
     }
 }

@@ -58,7 +58,7 @@ static class OrchdHost
         await app.StartAsync(token);
         edge.DaemonStarted();
         guard.HasElections = () => server is { IsSoleMember: false };
-        await using var collector = IdleCollector.Start(AlignedTime.Instance, isWorthIt => server?.MayPause(asLeader: isWorthIt) != false);
+        await using var collector = IdleCollector.Start(AlignedTime.Instance, () => server?.MayPause != false);
         log.Information("{Name} is up", settings.Name);
         if (membership.Founded && server is not null) await server.PrintJoinCommandsAsync(app.Services, token);
         var failed = server?.Failed ?? new TaskCompletionSource<Exception>().Task; // without a store nothing of it can fail

@@ -53,9 +53,7 @@ public sealed partial class RaftStateLog : IElections
     internal bool HasSuccessor => Self.Equals(Leader) && IsMajority(Others.Count(IsUp));
 
     /// <summary>Whether this member follows, and a leader and all other members respond.</summary>
-    internal bool IsSpare => !Self.Equals(Leader) && AllRespond;
-
-    internal bool AllRespond => Leader is not null && Others.All(IsUp);
+    internal bool IsSpare => Leader is { } leader && !leader.Equals(Self) && Others.All(IsUp);
 
     // Once its first entry is committed, a leader's rounds wait for a majority only.
     bool IElections.CanSkip(EndPoint member) =>

@@ -7,7 +7,6 @@ namespace Orchestrator.NodeAgent.Networking.Names;
 /// <summary>Bounds each client's queries. They are served at the daemons' CPU weight, in the process of the ingress.</summary>
 sealed class DnsRateLimit(TimeProvider time, OutcomeLog? outcomes)
 {
-    /// <summary>About a fifth of a core.</summary>
     public const int PerSecond = 2000;
 
     /// <summary>More than a node has pods. Further addresses count as one.</summary>
