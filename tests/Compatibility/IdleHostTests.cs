@@ -43,13 +43,19 @@ public sealed class IdleHostTests
     }
 
     [Fact]
+    public void A_burst_is_compacted_again_once_the_array_pool_can_drop_its_buffers()
+    {
+        IdleCollector collector = new();
+        var due = Enumerable.Range(0, 20).Where(check => IsDue(collector, 200 + check, heapMiB: 20));
+        Assert.Equal([1, 6, 11], due.ToArray());
+    }
+
+    [Fact]
     public void A_burst_that_leaves_a_large_heap_is_collected_once_that_has_shrunk()
     {
         IdleCollector collector = new();
         (long Allocated, long Heap)[] mebibytes = [(30, 20), (31, 20), (331, 200), (332, 200), (333, 20), (340, 20)];
-        var due = mebibytes.Where(each =>
-            IsDue(collector, each.Allocated, each.Heap)
-        );
+        var due = mebibytes.Where(each => IsDue(collector, each.Allocated, each.Heap));
         Assert.Equal([31, 333], due.Select(each => each.Allocated).ToArray());
     }
 

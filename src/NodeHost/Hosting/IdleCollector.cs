@@ -28,6 +28,9 @@ sealed class IdleCollector
     /// <summary>Allocated in busy intervals in a row. So much is collected as soon as they end.</summary>
     const long BurstBytes = 128 << 20;
 
+    /// <summary>The array pool drops a burst's buffers only in a collection half a minute or more after the first.</summary>
+    const int RoundsPerCompaction = 5;
+
     long _atCheck;
     long _atBurstCheck;
     long _burst;
@@ -75,7 +78,7 @@ sealed class IdleCollector
         return garbage < IdleBytes;
     }
 
-    /// <summary>True in the first idle intervals after a burst, until the heap is compacted. Called once per interval.</summary>
+    /// <summary>True in the first idle intervals after a burst. Called once per interval.</summary>
     /// <param name="allocatedBytes">Since the process started.</param>
     public bool IsOwed(long allocatedBytes)
     {
@@ -83,7 +86,8 @@ sealed class IdleCollector
         (_atBurstCheck, _burst) = (allocatedBytes, garbage < IdleBytes ? 0 : burst + garbage);
         if (garbage >= IdleBytes)
             return false;
-        _owed = burst >= BurstBytes ? BackgroundCollection.Rounds : int.Max(0, _owed - 1);
+        (_owed, _intervals) =
+            burst >= BurstBytes ? (BackgroundCollection.Rounds, MinIntervals) : (int.Max(0, _owed - 1), _intervals);
         return _owed > 0;
     }
 
@@ -95,10 +99,12 @@ sealed class IdleCollector
         _atCheck = allocatedBytes;
         _intervals++;
         var isWorthIt =
-            (_owed > 0 || _intervals >= MinIntervals) && allocatedBytes - _atCollection >= MinGarbageBytes;
+            _owed > 0
+                ? _intervals >= RoundsPerCompaction
+                : _intervals >= MinIntervals && allocatedBytes - _atCollection >= MinGarbageBytes;
         if (!isIdle || !isWorthIt || heapBytes > MaxHeapBytes)
             return false;
-        (_atCollection, _intervals, _owed) = (allocatedBytes, 0, 0);
+        (_atCollection, _intervals) = (allocatedBytes, 0);
         return true;
     }
 }
