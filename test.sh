@@ -13,7 +13,7 @@ usage: ./test.sh [--golden] [--filter=NAME] [--extended | --all | --full | --con
   --filter=NAME     only the tests that have this in their name; may be repeated
   --clean           remove the cache of unpacked and compiled programs, and run nothing
   --golden          rewrite the expected outputs; their diff is the review
-  --full            all tests with more repetitions and random seeds, and a live upgrade from each release
+  --full            all tests with more repetitions and random seeds, and an upgrade from each release
   --conformance     other projects' suites and engines on our runtime, our conformance tests on real kubelets, and the long soaks
   --upgrade=COMMIT  only upgrade a live cluster from that commit to this tree, after an upgrade that is taken back
   --vm              three virtual machines become a cluster from the packages, lose one, reboot and upgrade: over an hour
@@ -142,8 +142,10 @@ fi
 for commit in "${upgrades[@]}"; do
   tree=$(tree_of "$commit")
   export ORCH_EARLIER=$tree/artifacts/$release_bin/orchd
-  start_job run_tests "upgrade-${tree##*/}" Cluster Run=upgrade && wait_for_jobs
-  # The first release had no Kubernetes API to compare the codec with.
+  # Only the last release runs beside this one.
+  filter=Run=upgrade
+  if [ "$commit" != "${releases[-1]}" ] && [[ " ${releases[*]} " = *" $commit "* ]]; then filter=From=any; fi
+  start_job run_tests "upgrade-${tree##*/}" Cluster $filter && wait_for_jobs
   if [ "$commit" = "${releases[-1]}" ]; then start_job run_tests released-codec ApiServer.Tests Run=upgrade && wait_for_jobs; fi
 done
 

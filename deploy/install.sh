@@ -75,6 +75,7 @@ case ${1:-} in
 esac
 
 check_machine
+ORCHD_PREFIX=$prefix sh preinst
 mkdir -p "$prefix/bin" "$prefix/lib" "$units" /etc/orchd
 rm -rf "$prefix/lib/orchd.new"
 cp -R lib/orchd "$prefix/lib/orchd.new"

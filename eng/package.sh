@@ -75,6 +75,7 @@ pack orch "$root" "libc6 (>= 2.34), libssl3 | libssl3t64" "container orchestrato
 root=$work/orun
 install -Dm755 "$bin/orun" "$root/usr/bin/orun"
 man orun 8 "an OCI runtime" "$root"
+install -Dm755 -t "$root/DEBIAN" deploy/debian/preinst # dpkg may unpack this package first
 pack orun "$root" "libc6" "container orchestrator: the OCI runtime" "Runs containers by the OCI runtime specification, for the orchestrator, Docker, podman or containerd."
 
 root=$work/daemon
@@ -87,7 +88,7 @@ install -Dm644 deploy/debian/networkd.conf "$root/usr/lib/systemd/networkd.conf.
 install -Dm644 deploy/debian/needrestart.conf "$root/etc/needrestart/conf.d/orchd.conf"
 install -Dm600 deploy/config.yaml "$root/etc/orchd/config.yaml"
 man orchd 8 "server, node agent and ingress of the orchestrator" "$root"
-install -Dm755 -t "$root/DEBIAN" deploy/debian/postinst deploy/debian/prerm deploy/debian/postrm
+install -Dm755 -t "$root/DEBIAN" deploy/debian/preinst deploy/debian/postinst deploy/debian/prerm deploy/debian/postrm
 install -Dm644 -t "$root/DEBIAN" deploy/debian/conffiles
 pack orchd "$root" "libc6, libcrypt1, libgcc-s1, libstdc++6, libssl3 | libssl3t64, zlib1g, nftables, ca-certificates, tzdata, orun (= $package_version)" "container orchestrator: the daemon" "The control plane on Raft, the node agent and the ingress, as units of systemd." "btrfs-progs, restic, wireguard-tools" "lego, wireguard-go"
 
@@ -95,7 +96,7 @@ archive=orchestrator-$version-$rid
 mkdir -p "$work/$archive/bin" "$work/$archive/lib"
 cp "$bin/orch" "$bin/orun" "$work/$archive/bin/"
 cp -R "$work/orchd" "$work/$archive/lib/orchd"
-cp -R deploy/systemd deploy/config.yaml deploy/install.sh LICENSE artifacts/notices/* "$work/$archive/"
+cp -R deploy/systemd deploy/config.yaml deploy/install.sh deploy/debian/preinst LICENSE artifacts/notices/* "$work/$archive/"
 XZ_OPT='-1 -T0' tar -C "$work" --owner=0 --group=0 -cJf "$out/$archive.tar.xz" "$archive"
 cp artifacts/notices/* "$out/"
 write_checksums "$out"

@@ -20,8 +20,6 @@ public static class LegacyServices
     {
         var isCurrent = cluster.Live.ToLookup(IsCurrent, ProjectChanges.ServiceOf);
         var all = project.Defined ?? [];
-        if (cluster.HasOlderNodes)
-            return [.. all.Where(name => !isCurrent[true].Contains(ComposeNames.LabelValue(name)))];
         HashSet<string> legacy = [.. all.Where(name => isCurrent[false].Contains(ComposeNames.LabelValue(name)))];
         if (legacy.Count == 0)
             return legacy;

@@ -2,7 +2,7 @@ namespace Orchestrator.Contracts;
 
 public sealed partial class ExecStart
 {
-    /// <summary>Comes first in the command of an operation. A 0.2 agent ignores the operation, and fails to run this.</summary>
+    /// <summary>Release 0.4 puts it before the command of an operation.</summary>
     public const string OperationMarker = "/this-needs-a-node-of-release-0.3";
 
     /// <summary>Whether it can do more than the container's own user.</summary>

@@ -3,9 +3,6 @@ namespace Orchestrator.Provisioning;
 /// <summary>Plans <c>orch cluster reboot</c>.</summary>
 public static class RebootPlanner
 {
-    /// <summary>What releases 0.1 and 0.2 report.</summary>
-    const string WithoutGracefulShutdown = "0.1.0";
-
     /// <param name="only">Names of hosts; none for all, or for the rest of an unfinished run.</param>
     /// <param name="unfinished">The hosts that an earlier run did not finish, with their boot ids at its start.</param>
     public static Plan Of(
@@ -65,12 +62,6 @@ public static class RebootPlanner
             if (policy.BudgetGate(cluster, host) is { } budget)
                 warnings.Add($"{host.Name} will wait while {budget}");
             warnings.AddRange(policy.Warnings(cluster, host));
-            if (node?.Status.NodeInfo.AgentVersion == WithoutGracefulShutdown && policy.Warnings(cluster, host).Any())
-                problems.Add(
-                    host.Problem(
-                        "its version kills the pods that stay without their grace period; run `orch cluster upgrade` first"
-                    )
-                );
         }
 
         warnings.AddRange(HealthGates.RestartWarnings(cluster, [.. steps.Select(step => step.Host)], podsStay: false));

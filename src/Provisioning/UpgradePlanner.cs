@@ -39,6 +39,11 @@ public static class UpgradePlanner
                 );
         }
 
+        problems.AddRange(
+            inventory
+                .Hosts.Select(host => Model.Meta.ClusterVersion.Refusal(host.Name, host.Facts.Version))
+                .OfType<string>()
+        );
         if (rollback && !inventory.Servers.Any(host => host.Facts.Version == version))
             problems.Add($"no server has {version} any more, so {Restore}");
         if (

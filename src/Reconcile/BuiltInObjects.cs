@@ -13,17 +13,16 @@ public static class BuiltInObjects
 
     public static Plan Missing(ClusterState state, Ids ids, Ipv6Plan? ipv6 = null)
     {
-        Resource[] wanted = ServerFeatures.AllHave(state, ServerFeatures.KubernetesApi)
-            ? [NamespaceOf(Namespace.Default), .. SystemNamespaces.Select(NamespaceOf), IngressClass()]
-            : [NamespaceOf(Namespace.Default)];
-        if (ServerFeatures.AllHave(state, ServerFeatures.VolumeOperations))
-            wanted = [.. wanted, SizedClass(SizedVolumes.ClassName, SizedVolumes.Provisioner)];
-        if (ServerFeatures.AllHave(state, ServerFeatures.VolumeReplication))
-            wanted = [.. wanted, SizedClass(ReplicatedVolumes.ClassName, ReplicatedVolumes.Provisioner)];
-        if (Routes.GatewayClasses.IsWanted(state))
-            wanted = [.. wanted, Routes.GatewayClasses.Own()];
-        if (ServerFeatures.AllHave(state, ServerFeatures.AccessControl))
-            wanted = [.. wanted, ServiceCidr(ipv6)];
+        Resource[] wanted =
+        [
+            NamespaceOf(Namespace.Default),
+            .. SystemNamespaces.Select(NamespaceOf),
+            IngressClass(),
+            SizedClass(SizedVolumes.ClassName, SizedVolumes.Provisioner),
+            SizedClass(ReplicatedVolumes.ClassName, ReplicatedVolumes.Provisioner),
+            .. Routes.GatewayClasses.IsWanted(state) ? [Routes.GatewayClasses.Own()] : (Resource[])[],
+            ServiceCidr(ipv6),
+        ];
         return new Plan([
             .. wanted
                 .Where(each => state.Find(each.Key) is null)
@@ -44,7 +43,7 @@ public static class BuiltInObjects
             : change.Key == ControllerSwitches.Key
                 || (
                     change.Key.Kind == Record.KindName
-                    && change.Key.Name.StartsWith(ServerFeatures.RecordPrefix, StringComparison.Ordinal)
+                    && change.Key.Name.StartsWith(ClusterVersion.RecordPrefix, StringComparison.Ordinal)
                 );
 
     static Namespace NamespaceOf(string name) =>

@@ -55,19 +55,8 @@ sealed class ContentRevision
     /// <summary>Names the wanted revision.</summary>
     public string Hash { get; }
 
-    /// <summary>
-    /// The hash by which a server without <see cref="ServerFeatures.ConfigDigests"/> would look for the wanted revision
-    /// if it became the leader; null when that is <see cref="Hash"/>, or the cluster has no such server.
-    /// </summary>
-    public string? HashForOlderServers()
-    {
-        if (_kept is null || _owner.FollowsKubernetes() || VersionsIn(Versioned()) == VersionsIn(_kept))
-            return null;
-        return ServerFeatures.AllHave(_state, ServerFeatures.ConfigDigests) ? null : TemplateHash.Of(Versioned());
-    }
-
-    /// <summary>The wanted revision's template as such a server would make it.</summary>
-    public PodTemplate Versioned()
+    /// <summary>The wanted revision's template with the present versions of what it refers to.</summary>
+    PodTemplate Versioned()
     {
         var lacksObject = _ownTemplate.Spec.References(_owner.Namespace, needed: true).Any(key => _state.Find(key) is null);
         return With(_ownTemplate, _newest is not null && lacksObject ? VersionsIn(_newest) : Versions(_ownTemplate));

@@ -19,7 +19,7 @@ public static class RevisionKey
     public static ResourceKey Key { get; } = new(Secret.KindName, "kube-system", "orch-revision-key");
 
     /// <summary>A leader without the feature would take a keyed digest for a changed value.</summary>
-    public static bool IsWanted(ClusterState state) => ServerFeatures.AllHave(state, ServerFeatures.Ownership);
+    public static bool IsWanted(ClusterState state) => ClusterVersion.IsCurrent(state);
 
     public static Secret Create(byte[] key, string uid) =>
         new()

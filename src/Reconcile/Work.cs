@@ -121,7 +121,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
             case ControllerRevision when resource.Metadata.Controller() is { } owning && ControllerOf(owning.Kind) is { } controller:
                 yield return new Work(controller, resource.Namespace, owning.Name);
                 break;
-            case Record when resource.Name.StartsWith(ServerFeatures.RecordPrefix, StringComparison.Ordinal): // a server may have been upgraded or downgraded
+            case Record when resource.Name.StartsWith(ClusterVersion.RecordPrefix, StringComparison.Ordinal): // a server may have been upgraded or downgraded
                 foreach (var each in AllButGarbage(state).Where(each => each.Controller is Controller.Deployments or Controller.StatefulSets or Controller.DaemonSets or Controller.Endpoints
                     or Controller.Quotas or Controller.Budgets)) yield return each;
                 foreach (var each in (Work[])[Ingresses, Gateways, Balanced]) yield return each; // or have another virtual IP

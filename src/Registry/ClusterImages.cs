@@ -14,8 +14,8 @@ using Orchestrator.Store;
 namespace Orchestrator.Registry;
 
 /// <summary>
-/// `orch image import`: stores an archive's images in the registry, and then sends the archive to the nodes. Those of
-/// an earlier release can't pull from the registry, and a pod that waits for the image starts at once.
+/// `orch image import`: stores an archive's images in the registry, and then sends the archive to the nodes. So a pod
+/// that waits for the image starts at once.
 /// </summary>
 sealed class ClusterImages(ClusterStore store, ClusterRegistry registry, BlobFiles files, INodeGateway nodes)
     : IClusterImages
@@ -49,11 +49,7 @@ sealed class ClusterImages(ClusterStore store, ClusterRegistry registry, BlobFil
             var file = Path.Combine(directory, "archive");
             await SaveAsync(archive, file, token);
             ImportImageReply reply = new();
-            List<string>? kept = null;
-            if (registry.IsEnabled)
-                kept = await StoreAsync(caller, file, name, reply, token);
-            else
-                reply.Warnings.Add("nodes that join later won't have the image, because not all servers are upgraded");
+            var kept = await StoreAsync(caller, file, name, reply, token);
             List<string> targets =
             [
                 .. start.Nodes.Count > 0

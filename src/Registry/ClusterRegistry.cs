@@ -28,21 +28,12 @@ sealed class ClusterRegistry(
     /// <summary>Blobs, manifests and tags of all repositories. Each is an object in every server's memory.</summary>
     public const int MaxEntries = 100_000;
 
-    /// <summary>False while a server of an earlier release is a member: it would keep no copies.</summary>
-    public bool IsEnabled => ServerFeatures.AllHave(store.Current, ServerFeatures.ImageRegistry);
-
-    /// <exception cref="ApiMachinery.Errors.ApiException">The caller may not push there, or nobody can yet.</exception>
+    /// <exception cref="ApiMachinery.Errors.ApiException">The caller may not push there.</exception>
     public void RequirePush(Caller caller, string repository)
     {
         RegistryAccess.RequirePush(store.Current, caller, repository);
         if (!RepositoryNames.IsRepository(repository))
             throw new RegistryException(400, "NAME_INVALID", $"\"{repository}\" is not a repository name");
-        if (!IsEnabled)
-            throw new RegistryException(
-                405,
-                "UNSUPPORTED",
-                "the cluster's registry accepts images once all servers are upgraded; see `orch cluster status`"
-            );
     }
 
     /// <summary>Whether a push can skip a blob. If so, it is not collected for at least half an hour.</summary>

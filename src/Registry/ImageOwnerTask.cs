@@ -21,7 +21,7 @@ sealed class ImageOwnerTask(ClusterStore store, RequestPipeline pipeline, TimePr
         || (
             change.Key.Kind == Record.KindName
             && (
-                change.Key.Name.StartsWith(ServerFeatures.RecordPrefix, StringComparison.Ordinal)
+                change.Key.Name.StartsWith(ClusterVersion.RecordPrefix, StringComparison.Ordinal)
                 || (RegistryEntry.From(change.After) is ManifestEntry manifest && LacksOwner(manifest))
             )
         );
@@ -31,7 +31,7 @@ sealed class ImageOwnerTask(ClusterStore store, RequestPipeline pipeline, TimePr
     /// <returns>None when all is done.</returns>
     internal static IReadOnlyList<Operation> Next(ClusterState state, DateTimeOffset now, string id)
     {
-        if (!ServerFeatures.AllHave(state, ServerFeatures.Ownership))
+        if (!ClusterVersion.IsCurrent(state))
             return [];
         RegistryTransaction transaction = new(state, now, id);
         var index = transaction.Index;

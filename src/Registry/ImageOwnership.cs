@@ -113,7 +113,7 @@ static class ImageOwnership
         if (
             past.Metadata.Uid is { } uid
             && uid != live?.Metadata.Uid
-            && ServerFeatures.AllHave(now, ServerFeatures.Ownership)
+            && ClusterVersion.IsCurrent(now)
             && then.All<Namespace>(Namespace.KindName).FirstOrDefault(each => each.Metadata.Uid == uid) is { } original
         )
         {

@@ -95,7 +95,7 @@ sealed class RegistryTransaction(ClusterState state, DateTimeOffset now, string 
         var referenced = ReferencedBy(Index, repository, outline);
         var entries = referenced.OfType<ManifestEntry>().ToList();
         var name = NamespaceImages.NamespaceOf(repository);
-        var isOwned = name.Length > 0 && ServerFeatures.AllHave(state, ServerFeatures.Ownership);
+        var isOwned = name.Length > 0 && ClusterVersion.IsCurrent(state);
         if (
             isOwned
             && owners is null

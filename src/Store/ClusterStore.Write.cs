@@ -40,7 +40,7 @@ public sealed partial class ClusterStore
     /// <exception cref="CommandTooLargeException">The command does not fit into an entry.</exception>
     public async Task<ApplyResult> WriteAsync(Command command, CancellationToken token = default)
     {
-        if (command.Operations.Count > 1 && ServerFeatures.AllHave(Current, ServerFeatures.KubernetesApi)) command = command with { Indexed = true };
+        if (command.Operations.Count > 1) command = command with { Indexed = true };
         command = _options.Fit?.Invoke(Current, command) ?? command;
         var proposal = Batch.Propose(command);
         CheckMemory(proposal);

@@ -17,10 +17,10 @@ static partial class StateSnapshot
     /// <summary>Format 3 with encrypted Secrets.</summary>
     const byte EncryptedFormat = 4;
 
-    /// <summary>Has transient objects, and gaps between revisions. Both exist only once all servers have <see cref="ServerFeatures.KubernetesApi"/>.</summary>
+    /// <summary>Has transient objects, and gaps between revisions.</summary>
     const byte Format = 3;
 
-    /// <summary>Written whenever it is enough, so that earlier releases can read it.</summary>
+    /// <summary>Has neither. It is only read.</summary>
     const byte FormatTwo = 2;
 
     /// <summary>One piece of JSON, which begins with a brace.</summary>
@@ -45,8 +45,7 @@ static partial class StateSnapshot
     public static void Write(Stream stream, ClusterState state, KeptHistory kept, SnapshotEncryption? encryption = null)
     {
         using var frames = new FrameWriter(stream);
-        var format = encryption is not null ? EncryptedFormat : kept.ExactFrom > kept.Base.Revision || kept.Transient.Any() ? Format : FormatTwo;
-        stream.WriteByte(format);
+        stream.WriteByte(encryption is null ? Format : EncryptedFormat);
         var secrets = encryption is null ? null : SecretWriter.Start(frames, encryption, kept.ObsoleteIndex);
         frames.Write(Frame.Head, new SnapshotHead(kept.Base.Revision, kept.BaseTime, state.LeaderEpoch, state.Leader));
         foreach (var resource in kept.Base.Objects.Values.SelectMany(kind => kind.Values))
@@ -62,11 +61,8 @@ static partial class StateSnapshot
             foreach (var change in revision.Changes) secrets?.WriteIfSecret(change.After);
         }
 
-        if (format >= Format)
-        {
-            frames.Write(Frame.Transient, new SnapshotHead(kept.ExactFrom, null, state.LeaderEpoch, state.Leader));
-            foreach (var resource in kept.Transient) frames.Write(Frame.Object, resource);
-        }
+        frames.Write(Frame.Transient, new SnapshotHead(kept.ExactFrom, null, state.LeaderEpoch, state.Leader));
+        foreach (var resource in kept.Transient) frames.Write(Frame.Object, resource);
 
         foreach (var answer in state.Answers.InOrder()) frames.Write(Frame.Answer, answer);
         frames.Write(Frame.End, new SnapshotHead(state.Revision, null, state.LeaderEpoch, state.Leader));

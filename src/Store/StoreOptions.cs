@@ -24,10 +24,6 @@ public sealed record StoreOptions(string DataDirectory, IPEndPoint RaftEndpoint,
 
     public ClusterTiming Timing { get; private init; } = ClusterTiming.Fastest;
 
-    /// <summary>Whether a member may have the election timeout of release 0.3.</summary>
-    internal Func<IReplicatedState, bool> NeedsFastHeartbeats { get; init; } =
-        state => state is ReplicatedCluster cluster && !Model.Meta.ServerFeatures.AllHave(cluster.Current, Model.Meta.ServerFeatures.SlowHeartbeats);
-
     /// <summary>Times the heartbeats that DotNext does not send by itself.</summary>
     internal TimeProvider HeartbeatClock { get; init; } = TimeProvider.System;
 

@@ -15,9 +15,6 @@ static class RestoreSource
         if (restore.Spec.SourceNamespace is not { } source)
             return BackupRepositories.Of(state, restore.Namespace, restore.Spec.Location, unseal);
 
-        // An earlier release does not check the author's rights in the source, which need not exist any more.
-        if (!ServerFeatures.AllHave(state, ServerFeatures.RestoreAcrossNamespaces))
-            throw new VolumeOperationException("sourceNamespace needs all servers to be upgraded");
         return unseal is not null && BackupRepositories.ClusterBackupAt(state, restore.Spec.Location) is { } settings
             ? settings.Target(unseal).ForVolumes(source)
             : throw new VolumeOperationException($"sourceNamespace needs the location {BackupSettings.Location}");

@@ -96,21 +96,19 @@ sealed class VolumeDataService(ClusterStore store, INodeGateway nodes, IClusterT
         );
 
     static VolumeMoveSpec SpecOf(ClusterState state, PlanMoveRequest request) =>
-        request.Replicate && !ServerFeatures.AllHave(state, ServerFeatures.VolumeReplication)
-            ? throw new VolumeOperationException("a replicated volume needs all servers to be upgraded")
-            : new()
-            {
-                Node = request.Node is "" ? null : request.Node,
-                Force = request.Force,
-                Replicate = request.Replicate,
-                Promote = request.Promote
-                    ? new()
-                    {
-                        DataTime = request.AllowLoss ? DateTimeOffset.UnixEpoch : null,
-                        MachineIsOff = request.MachineIsOff,
-                    }
-                    : null,
-            };
+        new()
+        {
+            Node = request.Node is "" ? null : request.Node,
+            Force = request.Force,
+            Replicate = request.Replicate,
+            Promote = request.Promote
+                ? new()
+                {
+                    DataTime = request.AllowLoss ? DateTimeOffset.UnixEpoch : null,
+                    MachineIsOff = request.MachineIsOff,
+                }
+                : null,
+        };
 
     static ResourceKey ClaimKey(string @namespace, string name) =>
         new(PersistentVolumeClaim.KindName, @namespace, name);

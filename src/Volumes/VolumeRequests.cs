@@ -167,9 +167,7 @@ static class VolumeRequests
         : null;
 
     static string? VolumeProblem(Draft draft, KnownVolume volume, PersistentVolume? present) =>
-        !ServerFeatures.AllHave(draft.State, ServerFeatures.VolumeInventory)
-            ? "adopting a volume needs all servers to be upgraded"
-        : volume.StateIn(draft.State) == VolumeState.Missing ? $"node {volume.Node} does not have volume {volume.Name}"
+        volume.StateIn(draft.State) == VolumeState.Missing ? $"node {volume.Node} does not have volume {volume.Name}"
         : present?.Name == volume.Name ? null
         : volume.Volume is null && VolumeSwitch.Find(draft.State, volume.Name) is { } twin
             ? $"PersistentVolume {twin.Name} is on node {twin.NodeName()}; only the claim that has it can adopt this copy"

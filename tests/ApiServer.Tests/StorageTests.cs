@@ -269,36 +269,6 @@ public sealed class StorageTests
     }
 
     [Fact]
-    public async Task Beside_an_older_server_orch_apply_stores_what_that_release_stored()
-    {
-        await using var server = await TestApiServer.StartAsync();
-        await server.WriteAsync(
-            new Create(
-                new Model.Meta.Record
-                {
-                    Metadata = new() { Name = $"{ServerFeatures.RecordPrefix}old" },
-                    Data = "{}",
-                }
-            )
-        );
-        string[] objects =
-        [
-            Deployment("web", ""","serviceAccountName":"app" """),
-            """{"apiVersion":"v1","kind":"ServiceAccount","metadata":{"name":"app"}}""",
-        ];
-
-        var first = await server.OrchApplyAsync(objects);
-        var stored = Assert.IsType<Deployment>(
-            Assert.IsType<Create>(Assert.Single(first.Decision.Operations)).Resource
-        );
-        Assert.Null(stored.Spec.Template.Spec.OtherFields);
-        Assert.Contains(first.Decision.Steps[1].Warnings, warning =>
-            warning.Contains("upgraded", StringComparison.Ordinal)
-        );
-        Assert.Empty((await server.OrchApplyAsync(objects)).Decision.Operations);
-    }
-
-    [Fact]
     public async Task Patches_of_one_object_at_the_same_time_all_apply()
     {
         await using var server = await TestApiServer.StartAsync();

@@ -113,23 +113,6 @@ public sealed class AnyKindTests
         Assert.Contains("either names or", await cluster.ErrorAsync($"delete pod a --field-selector {selector}"));
     }
 
-    [Fact]
-    public async Task A_server_of_an_earlier_release_is_not_trusted_with_new_request_fields()
-    {
-        await using var old = await FakeCluster.StartAsync(Objects.Timeless);
-        var server = $"http://{old.Address}";
-        Assert.Equal(
-            "pod/web-5d4f-bbbbb\n",
-            (await ApiCluster.RunAsync(server, "get pods --field-selector metadata.name=web-5d4f-bbbbb -o name")).Output
-        );
-        Assert.Contains(
-            "nothing was deleted",
-            (await ApiCluster.RunAsync(server, "delete deploy/web --cascade orphan")).Errors
-        );
-        Assert.Contains("takes no patches", (await ApiCluster.RunAsync(server, "patch deploy/web -p {}")).Errors);
-        Assert.Equal(0, (await ApiCluster.RunAsync(server, "get deploy/web")).Exit);
-    }
-
     [Theory]
     [InlineData("orphan", "orphan")]
     [InlineData("foreground", "foregroundDeletion")]

@@ -18,18 +18,6 @@ public sealed class PlatformTests
     };
 
     [Fact]
-    public void An_older_server_builds_nothing_of_several_platforms()
-    {
-        BuildStart start = new();
-        PlatformRequest.AddTo(start, TwoPlatforms, TextWriter.Null);
-        Assert.False(new BuildSettings("amd64").Builds(start.Platform));
-        Assert.Contains(
-            "upgrade",
-            Assert.Throws<CliException>(() => PlatformRequest.Confirm(start, null, TextWriter.Null)).Message
-        );
-    }
-
-    [Fact]
     public void A_platform_that_Compose_leaves_out_is_reported()
     {
         BuildStart start = new();

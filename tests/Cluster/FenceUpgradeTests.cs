@@ -7,7 +7,7 @@ namespace Orchestrator.Cluster;
 [Collection("upgrade")] // the earlier shim gives the new daemon eight seconds, which a cluster starting beside it can take away
 public sealed class FenceUpgradeTests
 {
-    static string Earlier =>
+    internal static string Earlier =>
         Environment.GetEnvironmentVariable("ORCH_EARLIER")
         ?? throw new InvalidOperationException("./test.sh --upgrade=COMMIT builds the earlier orchd");
 

@@ -51,7 +51,6 @@ public sealed class NodeCallTests(JoiningServer cluster) : IClassFixture<Joining
                     Name = node,
                     Json = json,
                 },
-                IgnoresRepeatedCalls = true,
             };
             await session.RequestStream.WriteAsync(new() { Hello = hello });
             Assert.True(await session.ResponseStream.MoveNext());

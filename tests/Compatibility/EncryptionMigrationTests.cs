@@ -31,7 +31,7 @@ public sealed class EncryptionMigrationTests : IDisposable
     public void Dispose() => _files.Dispose();
 
     [Fact]
-    public async Task The_store_is_encrypted_once_its_last_server_is_upgraded()
+    public async Task The_store_is_encrypted_once_its_server_runs_this_release()
     {
         var options = await MoveToLoopbackAsync();
         await using (var store = await OpenAsync(options))
@@ -44,19 +44,15 @@ public sealed class EncryptionMigrationTests : IDisposable
                 TimeProvider.System,
                 NullLogger<EncryptionLoop>.Instance
             );
-            await loop.StartAsync(default);
             Assert.Null(store.ActiveKeyId);
             Assert.NotEmpty(await SecretScanner.FindAsync(Password, options.DataDirectory));
             Assert.NotEmpty(await SecretScanner.FindAsync(TlsKey, options.DataDirectory));
 
-            var upgraded = ServerInfo.All(store.Current).Single() with
-            {
-                Raft = $"{store.Self}",
-                Features = ServerFeatures.Own,
-            };
+            var moved = ServerInfo.All(store.Current).Single() with { Raft = $"{store.Self}" };
             await store.WriteAsync(
-                new Command("upgrade", Plaintext.RecordedAt, "test") { Operations = [upgraded.Put(store.Current)!] }
+                new Command("upgrade", Plaintext.RecordedAt, "test") { Operations = [moved.Put(store.Current)!] }
             );
+            await loop.StartAsync(default);
             await Eventually.HoldsAsync(
                 () => store is { ActiveKeyId: not null, HasObsoleteFiles: false },
                 "the migration"

@@ -61,7 +61,7 @@ sealed class OfflineCluster(ClusterState state, DateTimeOffset now)
         Commit([
             .. ServerInfo
                 .All(_state)
-                .Select(server => (server with { Features = ServerFeatures.Own }).Put(_state))
+                .Select(server => (server with { Version = $"{ClusterVersion.Own}.0" }).Put(_state))
                 .OfType<Operation>(),
         ]);
 

@@ -34,16 +34,15 @@ sealed partial class SmallCluster
 
     public Node NodeNamed(string name) => State.Find<Node>(Node.KindName, "", name)!;
 
-    /// <summary>They have every feature, so no reconciler needs waking.</summary>
+    /// <summary>They count as upgraded, so no reconciler needs waking.</summary>
     public void AddServers(params IEnumerable<string> names)
     {
-        var data = $$"""{"{{ServerFeatures.Field}}":["{{string.Join("\",\"", ServerFeatures.Own)}}"]}""";
         foreach (var name in names)
             State = State.With(
                 new Model.Meta.Record
                 {
-                    Metadata = new() { Name = ServerFeatures.RecordPrefix + name },
-                    Data = data,
+                    Metadata = new() { Name = ClusterVersion.RecordPrefix + name },
+                    Data = "{}",
                 }
             );
     }

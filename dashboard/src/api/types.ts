@@ -4,7 +4,7 @@ import type { Aggregate, Incident, Interval, LogLine, Metrics, TimeRange } from 
 export type * from "./history";
 
 export interface Failure {
-  code: "forbidden" | "notFound" | "unavailable" | "noHistory" | "failed";
+  code: "forbidden" | "notFound" | "unavailable" | "failed";
   message: string;
 }
 

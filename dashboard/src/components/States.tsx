@@ -1,4 +1,4 @@
-import { CircleAlert, History, Inbox, Lock, type LucideIcon, SearchX, Unplug } from "lucide-preact";
+import { CircleAlert, Inbox, Lock, type LucideIcon, SearchX, Unplug } from "lucide-preact";
 import type { ComponentChildren } from "preact";
 import type { Failure } from "../api/types";
 import { printable } from "../format";
@@ -20,7 +20,6 @@ const failures: Record<Failure["code"], [title: string, icon: LucideIcon, tone: 
   forbidden: ["Access denied", Lock, "warning"],
   notFound: ["Not found", SearchX, ""],
   unavailable: ["Disconnected", Unplug, "warning"],
-  noHistory: ["Only the live view is available", History, "warning"],
   failed: ["Request failed", CircleAlert, "error"],
 };
 

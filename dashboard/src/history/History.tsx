@@ -2,7 +2,7 @@ import { ChartSpline } from "lucide-preact";
 import { useCall } from "../api/hooks";
 import type { Amounts, Ref } from "../api/types";
 import { Card } from "../components/Layout";
-import { Empty, Failed } from "../components/States";
+import { Empty } from "../components/States";
 import { ObjectLink } from "../components/Status";
 import { useRange, useSelection } from "../range";
 import { Changes } from "./Changes";
@@ -27,12 +27,6 @@ export function History({ of: { kind, namespace, name }, requested, workload }: 
   const metrics = useCall("metrics", hasPlots && !workload ? { ...of, ...range } : null);
   const incidents = useCall("incidents", hasPlots || !isLive ? { ...incidentScope(of), ...range } : null);
   const marks = metrics.data?.marks ?? [];
-  if (!isLive && incidents.failure?.code === "noHistory")
-    return (
-      <Card>
-        <Failed failure={incidents.failure} />
-      </Card>
-    );
   if (!isLive && workload && !selected)
     return (
       <Card>

@@ -7,9 +7,6 @@ namespace Orchestrator.ApiMachinery.CustomResources;
 /// <summary>Adds the kinds of CustomResourceDefinitions to a registry.</summary>
 public static class CustomRegistry
 {
-    /// <summary>False while a server of an earlier release is a member: it would not serve the kinds or clean up after them.</summary>
-    public static bool IsEnabled(ClusterState state) => ServerFeatures.AllHave(state, ServerFeatures.AccessControl);
-
     /// <summary>The built-in kinds, and those of exactly these definitions.</summary>
     public static ResourceRegistry WithCrds(this ResourceRegistry registry, IEnumerable<Resource> crds)
     {

@@ -76,7 +76,7 @@ public sealed class AdmissionChain
         var chain = new AdmissionChain(draft, context);
         if (draft.Origin == Origin.Controller)
             return new Decision([.. draft.Steps.Select(chain.MutatePod)], []);
-        var steps = draft.Steps.Select(step => chain.Admit(VersionSkew.Fit(draft, step))).ToList();
+        var steps = draft.Steps.Select(step => chain.Admit(VersionSkew.Check(draft, step))).ToList();
         steps = QuotaAdmission.Admit(draft, chain._policies, steps);
         var routes = chain.CheckRoutes(steps);
         return new Decision(AdmissionWarnings.Add(draft.State, chain._policies, routes, steps), chain._problems);

@@ -30,13 +30,6 @@ public sealed class VolumeOperationPlugin : IAdmissionPlugin
         if (write is not { Operation: Create or Update, Resource: { } resource })
             return write;
         var live = draft.State.Find(resource.Key);
-        if (
-            resource is PersistentVolumeClaim asked
-            && ReplicatedVolumes.IsWanted(draft.State, asked)
-            && !(live is PersistentVolumeClaim was && ReplicatedVolumes.IsWanted(draft.State, was))
-            && !ServerFeatures.AllHave(draft.State, ServerFeatures.VolumeReplication)
-        )
-            Reject(draft, write, "spec.storageClassName", "a replicated volume needs all servers to be upgraded");
         if (resource is PersistentVolumeClaim claim && live is PersistentVolumeClaim before)
         {
             if (!write.IsRestored && ClaimChanges.Problem(draft.State, claim, before) is var (field, problem))
@@ -50,13 +43,6 @@ public sealed class VolumeOperationPlugin : IAdmissionPlugin
         )
             return write;
 
-        if (!ServerFeatures.AllHave(draft.State, ServerFeatures.VolumeOperations))
-            Reject(draft, write, "kind", $"a {resource.Kind} needs all servers to be upgraded");
-        if (
-            resource is VolumeRestore { Spec.SourceNamespace: not null }
-            && !ServerFeatures.AllHave(draft.State, ServerFeatures.RestoreAcrossNamespaces)
-        )
-            Reject(draft, write, "spec.sourceNamespace", "needs all servers to be upgraded");
         foreach (var (path, right) in RightsFor(resource))
         {
             if (!Authorization.Allows(draft.State, draft.Caller, right))

@@ -85,8 +85,6 @@ sealed class BuiltInControllerAdmission : IAdmissionPlugin
 
     static IEnumerable<(string Path, ErrorMessage Message)> Check(ClusterState state, ConfigMap switches)
     {
-        if (!CustomRegistry.IsEnabled(state))
-            yield return ("data", "controllers can't be turned off until all servers are upgraded");
         if (switches.BinaryData.Count > 0)
             yield return ("binaryData", "is not read; use data");
         foreach (var (group, value) in switches.Data)

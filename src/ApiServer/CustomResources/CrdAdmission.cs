@@ -39,15 +39,6 @@ sealed class CrdAdmission : IAdmissionPlugin
     {
         var rules = new CrdValidation(errors);
         rules.CheckSpec(crd, draft.Registry);
-        if (!CustomRegistry.IsEnabled(draft.State))
-            return write with
-            {
-                Warnings =
-                [
-                    .. write.Warnings,
-                    "kind: a CustomResourceDefinition adds no kind until all servers are upgraded",
-                ],
-            };
         if (live is null || errors.All.Count > 0)
             return write;
         var isServed = IsServed(draft, live);
@@ -78,8 +69,7 @@ sealed class CrdAdmission : IAdmissionPlugin
 
     // By the state, because the draft's registry may have the request's own definitions.
     static bool IsServed(Draft draft, CustomDefinition live) =>
-        CustomRegistry.IsEnabled(draft.State)
-        && NameClaim
+        NameClaim
             .Resolve(draft.State.All<Resource>(Crds.StorageName), draft.Registry)
             .Any(claim => claim.Definition == live && claim.IsServed);
 

@@ -21,9 +21,7 @@ sealed class CrdController(ClusterStore store, RequestPipeline pipeline, TimePro
         while (true)
         {
             var state = store.Current;
-            var claims = CustomRegistry.IsEnabled(state)
-                ? NameClaim.Resolve(state.All<Resource>(Crds.StorageName), pipeline.Registry)
-                : [];
+            var claims = NameClaim.Resolve(state.All<Resource>(Crds.StorageName), pipeline.Registry);
 
             // A write that is rejected lost against a change which starts the next round.
             foreach (
@@ -40,7 +38,7 @@ sealed class CrdController(ClusterStore store, RequestPipeline pipeline, TimePro
                     || emptying.Contains(change.Key.Kind)
                     || (
                         change.Key.Kind == Record.KindName
-                        && change.Key.Name.StartsWith(ServerFeatures.RecordPrefix, StringComparison.Ordinal)
+                        && change.Key.Name.StartsWith(ClusterVersion.RecordPrefix, StringComparison.Ordinal)
                     ),
                 token
             );

@@ -28,18 +28,6 @@ sealed class ConfigurationPlugin : IAdmissionPlugin
             return write;
         draft.ReportNew(write, ConfigurationRules.Check);
 
-        // Requests to an older server would pass unchanged.
-        if (
-            written.Key.Kind is Configurations.MutatingPolicies or Configurations.MutatingBindings
-            && !ServerFeatures.AllHave(draft.State, ServerFeatures.MutatingPolicies)
-        )
-            draft.Problems.Add(
-                new(write.Index, "kind", "works once all servers are upgraded; see `orch cluster status`")
-                {
-                    Key = written.Key,
-                }
-            );
-
         // A policy's messages can reveal its parameters, so only who may read those can choose them.
         if (
             draft.State.Find(written.Key)?.SameSpecAs(written) != true

@@ -17,9 +17,7 @@ public sealed partial class ClusterService
             var served = NameClaim
                 .Resolve(state.All<Resource>(Crds.StorageName), pipeline.Registry)
                 .Where(claim => claim.IsServed);
-            return CustomRegistry.IsEnabled(state)
-                ? new CustomKindsReply { Enabled = true, Definitions = { served.Select(Outline) } }
-                : new CustomKindsReply();
+            return new CustomKindsReply { Enabled = true, Definitions = { served.Select(Outline) } };
         });
 
     static ResourceMessage Outline(NameClaim claim)

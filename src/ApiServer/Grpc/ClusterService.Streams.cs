@@ -37,7 +37,6 @@ public sealed partial class ClusterService
     /// <summary>Acting as root in a pod is for those who could create that pod with root as its user.</summary>
     async Task AuthorizeOperationAsync(ServerCallContext context, Pod pod, ExecStart start)
     {
-        start.Command.Insert(0, ExecStart.OperationMarker);
         var audited = start.Operation.Clone();
         audited.Process?.Environment.Clear();
         context.User().Audit?.Annotate("orchestrator/operation", audited.ToString());

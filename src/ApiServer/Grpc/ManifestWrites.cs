@@ -99,7 +99,7 @@ public static class ManifestWrites
             .SelectMany(json => ManifestReader.ReadJson("request", json).Objects.Take(1))
             .Where(each => each.Resource.Key.Kind == Crds.StorageName);
         List<Resource> pending = [];
-        foreach (var manifest in CustomRegistry.IsEnabled(draft.State) ? manifests : [])
+        foreach (var manifest in manifests)
         {
             var (verb, crd) = Manifests.Merging.Apply.Decide(manifest, draft.State.Find(manifest.Resource.Key)) switch
             {

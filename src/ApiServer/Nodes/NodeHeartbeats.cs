@@ -43,10 +43,7 @@ static class NodeHeartbeats
     /// <summary>Empty until one Lease is due. Then all are renewed together, so that they share a log entry.</summary>
     public static List<Operation> Renewals(ClusterState state, DateTimeOffset now, Func<string> newUid)
     {
-        if (
-            !ServerFeatures.AllHave(state, ServerFeatures.KubernetesApi)
-            || state.Find<Namespace>(Namespace.KindName, "", LeaseNamespace)?.IsBeingDeleted() != false
-        )
+        if (state.Find<Namespace>(Namespace.KindName, "", LeaseNamespace)?.IsBeingDeleted() != false)
             return [];
         var leases = (
             from node in state.All<Node>(Node.KindName)

@@ -6,7 +6,7 @@ using Orchestrator.Store;
 
 namespace Orchestrator.ApiServer.Pipeline;
 
-/// <summary>A leader task that decides from the state after each relevant change. It waits until all servers are upgraded.</summary>
+/// <summary>A leader task that decides from the state after each relevant change.</summary>
 /// <param name="author">Of its writes, in the history.</param>
 public abstract class ReconcileTask(string author, ClusterStore store, RequestPipeline pipeline, TimeProvider clock)
     : ILeaderTask
@@ -29,11 +29,7 @@ public abstract class ReconcileTask(string author, ClusterStore store, RequestPi
             try
             {
                 await ObserveAsync(state, token);
-                if (!ServerFeatures.AllHave(state, ServerFeatures.AccessControl))
-                    await store.ChangeAsync(state.Revision, change => change.Key.Kind == Record.KindName, token);
-                else if (
-                    Decide(state, new Ids(Random.Shared.Next())).Take(MaxOperations).ToList() is [_, ..] operations
-                )
+                if (Decide(state, new Ids(Random.Shared.Next())).Take(MaxOperations).ToList() is [_, ..] operations)
                     await WriteAsync(fence, operations, token);
                 else
                     await store.ChangeAsync(state.Revision, Concerns, Interval, clock, token);

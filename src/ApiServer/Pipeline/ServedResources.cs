@@ -23,10 +23,7 @@ public sealed class ServedResources(ClusterStore store)
         get
         {
             var state = store.Current;
-            if (
-                state.Objects.GetValueOrDefault(Crds.StorageName) is not { IsEmpty: false } crds
-                || !CustomRegistry.IsEnabled(state)
-            )
+            if (state.Objects.GetValueOrDefault(Crds.StorageName) is not { IsEmpty: false } crds)
                 return _builtIn;
             if (_latest is not { } known || known.Crds != crds || known.Registry.BuiltIn != _builtIn)
                 _latest = known = new(crds, _builtIn.WithCrds(crds.Values));

@@ -39,7 +39,7 @@ public sealed class IsolationPlugin : IAdmissionPlugin
                 continue;
             if (!values.Contains(value))
                 Reject($"metadata.annotations.{key}", $"must be one of {string.Join(", ", values)}");
-            else if (values == Levels && !ServerFeatures.AllHave(draft.State, ServerFeatures.Ownership))
+            else if (values == Levels && !ClusterVersion.IsCurrent(draft.State))
                 Reject($"metadata.annotations.{key}", "works once all servers are upgraded; see `orch cluster status`");
         }
 

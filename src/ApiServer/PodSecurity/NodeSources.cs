@@ -73,7 +73,7 @@ public static class NodeSources
     /// <summary>On a single machine its address is on loopback.</summary>
     static IEnumerable<string> ClusterRegistry(ClusterState state) =>
         state
-            .Records(ServerFeatures.RecordPrefix)
+            .Records(ClusterVersion.RecordPrefix)
             .Select(server => (string?)JsonNode.Parse(server.Data)?["Api"])
             .OfType<string>()
             .Select(api => $"registry:{api.Split("://")[^1].TrimEnd('/')}");

@@ -16,14 +16,14 @@ sealed class IsolationMigration(ClusterStore store, RequestPipeline pipeline, Ti
         change.Key.Kind == Namespace.KindName
         || (
             change.Key.Kind == Record.KindName
-            && change.Key.Name.StartsWith(ServerFeatures.RecordPrefix, StringComparison.Ordinal)
+            && change.Key.Name.StartsWith(ClusterVersion.RecordPrefix, StringComparison.Ordinal)
         );
 
     protected override IEnumerable<Operation> Decide(ClusterState state, Ids ids) => Plan(state);
 
     internal static IEnumerable<Operation> Plan(ClusterState state)
     {
-        if (!ServerFeatures.AllHave(state, ServerFeatures.Ownership))
+        if (!ClusterVersion.IsCurrent(state))
             yield break;
         var isDone = state.Find(NamespaceIsolation.MigratedKey) is not null;
         foreach (var home in state.All<Namespace>(Namespace.KindName).Where(each => !each.IsBeingDeleted()))

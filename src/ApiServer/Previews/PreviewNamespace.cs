@@ -63,7 +63,7 @@ public sealed class PreviewNamespace(string parent, string preview)
         };
         if (Branch.Length > 0)
             annotations[PreviewNames.Branch] = Branch;
-        if (ServerFeatures.AllHave(state, ServerFeatures.Ownership))
+        if (ClusterVersion.IsCurrent(state))
             annotations[NamespaceIsolation.LevelAnnotation] = LevelOf(application, found).Text();
         var labels = PreviewInheritance.Labels(application, found);
         var policies = PreviewInheritance.Policies(state, parent, _name);
@@ -131,8 +131,6 @@ public sealed class PreviewNamespace(string parent, string preview)
 
     Namespace Check(ClusterState state, long ttlSeconds)
     {
-        if (!ServerFeatures.AllHave(state, ServerFeatures.Deploy))
-            throw ApiException.BadRequest("previews work once all servers are upgraded; see `orch cluster status`");
         if (!PreviewNames.IsValid(parent, preview))
             throw ApiException.BadRequest(
                 $"a preview's name has lower-case letters, digits and -, and with {PreviewNames.NamespaceOf(parent, "")} before it at most 63 characters"

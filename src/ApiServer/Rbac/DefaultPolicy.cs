@@ -82,7 +82,7 @@ sealed class DefaultPolicy(ClusterStore store, RequestPipeline pipeline, TimePro
         change is { Before: null, After: Namespace { Name: "kube-system" or "kube-public" } }
         || (
             change.Key.Kind == Record.KindName
-            && change.Key.Name.StartsWith(ServerFeatures.RecordPrefix, StringComparison.Ordinal)
+            && change.Key.Name.StartsWith(ClusterVersion.RecordPrefix, StringComparison.Ordinal)
         );
 
     protected override IEnumerable<Operation> Decide(ClusterState state, Ids ids)
@@ -135,7 +135,7 @@ sealed class DefaultPolicy(ClusterStore store, RequestPipeline pipeline, TimePro
             .Append(MetricsReader)
             .Append(Deployer)
             // An older server would bind it without knowing its limits, so until then `orch user add --previews` fails.
-            .Concat(ServerFeatures.AllHave(state, ServerFeatures.PreviewAccess) ? [Previewer] : [])
+            .Concat(ClusterVersion.IsCurrent(state) ? [Previewer] : [])
             .Append(VolumeRole("volume-viewer", "view", Reading))
             .Append(VolumeRole("volume-editor", "edit", Writing))
             .Append(

@@ -93,8 +93,6 @@ sealed class ClaimRollback(ClusterState then, ClusterState now, DateTimeOffset t
         : volume.WhyUnavailable(now, time) is { } why ? $"{volume.Place} {why}"
         : volume.Volume is null && VolumeSwitch.Find(now, volume.Name) is not null
             ? $"{volume.Place} has the name of a volume on another node"
-        : live?.IsBound() == true && !ServerFeatures.AllHave(now, ServerFeatures.VolumeInventory)
-            ? $"changing to {volume.Place} needs all servers to be upgraded"
         : !_reserved.Add(volume.Name) ? $"{volume.Place} goes to another claim"
         : null;
 

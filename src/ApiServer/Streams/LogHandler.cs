@@ -11,11 +11,8 @@ using Orchestrator.Store;
 namespace Orchestrator.ApiServer.Streams;
 
 /// <summary><c>pods/log</c>.</summary>
-sealed class LogHandler(ClusterStore store, INodeGateway nodes, TimeProvider clock) : IRestHandler
+sealed class LogHandler(ClusterStore store, INodeGateway nodes) : IRestHandler
 {
-    /// <summary>An agent of an earlier release does not confirm that a quiet log is open. After this long the headers are sent anyway.</summary>
-    static readonly TimeSpan ConfirmationTimeout = TimeSpan.FromSeconds(2);
-
     /// <summary>Older than any log, and within the range of a date.</summary>
     const long MaxSinceSeconds = 100L * 365 * 24 * 3600;
 
@@ -52,8 +49,7 @@ sealed class LogHandler(ClusterStore store, INodeGateway nodes, TimeProvider clo
         using var reading = CancellationTokenSource.CreateLinkedTokenSource(token);
         var protocol = http.WantsWebSocket() ? http.WebSocketProtocol(OutputSocket.Binary, OutputSocket.Base64) : null;
         var first = call.ReceiveAsync(reading.Token).AsTask();
-        if (!follows || await Task.WhenAny(first, Task.Delay(ConfirmationTimeout, clock, token)) == first)
-            await first; // an error still gets its status code
+        await first; // an error still gets its status code
 
         if (protocol is null)
         {
@@ -125,11 +121,6 @@ sealed class LogHandler(ClusterStore store, INodeGateway nodes, TimeProvider clo
         )
             throw ApiException.BadRequest($"sinceTime must be a time such as 2026-01-02T15:04:05Z, not \"{text}\"");
         options.SinceUnixSeconds = since.ToUnixTimeSeconds();
-        // For an agent of an earlier release, which knows only this field.
-        options.SinceSeconds = Math.Min(
-            clock.GetUtcNow().ToUnixTimeSeconds() - options.SinceUnixSeconds + 1,
-            MaxSinceSeconds
-        );
         return options;
     }
 

@@ -10,7 +10,7 @@ namespace Orchestrator.Cli.Commands;
 /// <summary>The status of whole-cluster backups, as <c>orch status</c> and the dashboard show it.</summary>
 static class BackupHealth
 {
-    /// <summary>Null if the user may not read it, or the server is of an earlier release.</summary>
+    /// <summary>Null if the user may not read it.</summary>
     public static async Task<ClusterBackupStatus?> ReadAsync(
         ClusterConnection cluster,
         CancellationToken token,
@@ -23,7 +23,7 @@ static class BackupHealth
                 client.GetStatusAsync(new() { Node = node }, cancellationToken: token)
             );
         }
-        catch (RpcException denied) when (denied.StatusCode is StatusCode.PermissionDenied or StatusCode.Unimplemented)
+        catch (RpcException denied) when (denied.StatusCode is StatusCode.PermissionDenied)
         {
             return null;
         }

@@ -64,7 +64,7 @@ static class DataPrompt
             );
             Confirm(Losses(reply.Warnings), yes, warnings);
         }
-        catch (RpcException denied) when (denied.StatusCode is StatusCode.Unimplemented or StatusCode.PermissionDenied)
+        catch (RpcException denied) when (denied.StatusCode is StatusCode.PermissionDenied)
         {
             // A user may have the right to scale and not to patch. The write itself warns, or fails the same way.
         }
@@ -74,8 +74,7 @@ static class DataPrompt
     public static bool CanDestroyData(string kind) =>
         kind is Model.Workloads.StatefulSet.KindName or PersistentVolume.KindName;
 
-    /// <returns>Null if the server is of an earlier release, and can't tell.</returns>
-    public static async Task<IReadOnlyCollection<string>?> OfDeleteAsync(
+    public static async Task<IReadOnlyCollection<string>> OfDeleteAsync(
         ClusterConnection cluster,
         IEnumerable<ResourceKey> keys,
         bool orphan,
@@ -95,15 +94,8 @@ static class DataPrompt
                 }),
             },
         };
-        try
-        {
-            return (
-                await cluster.AskInventoryAsync(client => client.PlanDeleteAsync(request, cancellationToken: token))
-            ).Effects;
-        }
-        catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
-        {
-            return null;
-        }
+        return (
+            await cluster.AskInventoryAsync(client => client.PlanDeleteAsync(request, cancellationToken: token))
+        ).Effects;
     }
 }

@@ -43,25 +43,10 @@ static class ManifestFiles
         var set = ManifestReader.Read(Read(paths, recursive), shared.Namespace(parsed), () => KindDiscovery.Kinds);
         // Whether a kind is unknown or left out depends on the cluster's definitions.
         if (KindDiscovery.Failure is { } why && set.Problems.Concat(set.Warnings).Any(each => each.Path.EndsWith("kind", StringComparison.Ordinal))) await Console.Error.WriteLineAsync($"Warning: custom kinds can't be looked up: {why}");
-        if (set.Objects.Any(each => KindNames.WasLeftOut(each.Resource.Kind)))
-        {
-            using var cluster = shared.Connect(parsed);
-            if (!await cluster.StoresEveryKindAsync(token)) set = ForEarlierServer(set);
-        }
-
         if (shared.GivenNamespace(parsed) is { } given && set.Objects.Select(each => each.Resource).FirstOrDefault(each => each.Namespace.Length > 0 && each.Namespace != given) is { } elsewhere)
             throw new CliException($"{elsewhere.Key} is in namespace {elsewhere.Namespace}, but -n is {given}; omit -n, or use -n {elsewhere.Namespace}");
         foreach (var warning in set.Warnings) await Console.Error.WriteLineAsync($"Warning: {warning}");
         foreach (var problem in set.Problems) await Console.Error.WriteLineAsync($"error: {problem}");
         return set.IsRight ? set : null;
-    }
-
-    /// <summary>Leaves out what that release's orch left out: its server would reject the whole request.</summary>
-    static ManifestSet ForEarlierServer(ManifestSet set)
-    {
-        var leftOut = set.Objects.ToLookup(each => KindNames.WasLeftOut(each.Resource.Kind));
-        var outdated = leftOut[true].Select(each => KnownKinds.Of(each.Resource.Key.Kind).NoEffectWarning).ToHashSet();
-        var warnings = leftOut[true].Select(each => new Problem(each.PlaceOf("kind"), "kind", $"{each.Resource.Kind} has no effect here; it is skipped"));
-        return set with { Objects = [.. leftOut[false]], Warnings = [.. set.Warnings.Where(each => !outdated.Contains(each.Message)), .. warnings] };
     }
 }

@@ -23,7 +23,7 @@ static class RemovedPods
         CronJob.KindName,
     ];
 
-    /// <summary>The removed pods of a name or of a workload, newest first. None from servers of an earlier release.</summary>
+    /// <summary>The removed pods of a name or of a workload, newest first.</summary>
     public static async Task<IReadOnlyList<RemovedPod>> FindAsync(
         ClusterConnection cluster,
         string @namespace,
@@ -42,18 +42,9 @@ static class RemovedPods
             Kind = target.Kind.StorageName,
             Name = target.Name,
         };
-        try
-        {
-            return (
-                await cluster.AskAsync(client =>
-                    client.RemovedPodsAsync(request, cancellationToken: token).ResponseAsync
-                )
-            ).Pods;
-        }
-        catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
-        {
-            return [];
-        }
+        return (
+            await cluster.AskAsync(client => client.RemovedPodsAsync(request, cancellationToken: token).ResponseAsync)
+        ).Pods;
     }
 
     /// <summary>The pod whose logs are meant: the newest of a name; of a workload the newest that failed, if any has.</summary>

@@ -62,30 +62,16 @@ sealed class ClusterConnection(IReadOnlyList<Uri> servers, Credential? credentia
         FirstAsync(server => ask(new BackupContents.BackupContentsClient(At(server))));
 
     public Task<T> AskObservabilityAsync<T>(Func<Observability.ObservabilityClient, AsyncUnaryCall<T>> ask) =>
-        ObserveAsync(client => ask(client).ResponseAsync);
+        FirstAsync(server => ask(new(At(server))).ResponseAsync);
 
     public Task<AsyncServerStreamingCall<LogBatch>> SearchLogsAsync(LogSearch search, CancellationToken token) =>
-        ObserveAsync(async client =>
+        FirstAsync(async server =>
         {
-            var call = client.SearchLogs(search, cancellationToken: token);
+            var call = new Observability.ObservabilityClient(At(server)).SearchLogs(search, cancellationToken: token);
             await call.ResponseHeadersAsync;
             ThrowIfRefused(call.GetStatus);
             return call;
         });
-
-    async Task<T> ObserveAsync<T>(Func<Observability.ObservabilityClient, Task<T>> ask)
-    {
-        try
-        {
-            return await FirstAsync(server => ask(new(At(server))));
-        }
-        catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
-        {
-            throw new CliException(NoHistory);
-        }
-    }
-
-    public const string NoHistory = "this server's version keeps no history of logs, metrics and problems; upgrade it";
 
     public Task<T> AskAlertingAsync<T>(Func<Alerting.AlertingClient, AsyncUnaryCall<T>> ask) =>
         FirstAsync(server => ask(new Alerting.AlertingClient(At(server))).ResponseAsync);

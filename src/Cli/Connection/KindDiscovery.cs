@@ -12,7 +12,7 @@ static class KindDiscovery
 
     static readonly AsyncLocal<Lazy<(ResourceRegistry? Kinds, string? Failure)>?> OfCommand = new();
 
-    /// <summary>Null for a cluster that serves no custom kinds yet. Only the built-in ones if it could not be asked.</summary>
+    /// <summary>Null outside of a command. Only the built-in ones if it could not be asked.</summary>
     public static ResourceRegistry? Kinds => OfCommand.Value?.Value.Kinds;
 
     /// <summary>Why the cluster could not be asked, if that was tried.</summary>
@@ -30,16 +30,7 @@ static class KindDiscovery
             var reply = await cluster.AskAsync(client =>
                 client.CustomKindsAsync(new CustomKindsRequest(), deadline: DateTime.UtcNow + Timeout).ResponseAsync
             );
-            return (
-                reply.Enabled
-                    ? BuiltInResources.Registry.WithCrds(reply.Definitions.Select(each => each.ToResource()))
-                    : null,
-                null
-            );
-        }
-        catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
-        {
-            return (null, null);
+            return (BuiltInResources.Registry.WithCrds(reply.Definitions.Select(each => each.ToResource())), null);
         }
         catch (CliException unreachable)
         {

@@ -25,26 +25,6 @@ static class KnownKinds
     public static ResourceDefinition Of(string storageName) =>
         Find(storageName) ?? throw new CliException($"this orch does not know the kind {storageName}; upgrade it");
 
-    /// <summary>False for a server of an earlier release, which stores only the kinds that have a record.</summary>
-    public static async Task<bool> StoresEveryKindAsync(this ClusterConnection cluster, CancellationToken token)
-    {
-        try
-        {
-            var probe = new ListRequest
-            {
-                Kind = "ServiceAccount",
-                Limit = 1,
-                Consistency = Consistency.Serializable,
-            };
-            await cluster.AskAsync(client => client.ListAsync(probe, cancellationToken: token).ResponseAsync);
-            return true;
-        }
-        catch (RpcException old) when (IsUnknownKind(old))
-        {
-            return false;
-        }
-    }
-
     public static bool IsUnknownKind(RpcException failure) =>
         failure.StatusCode == StatusCode.InvalidArgument
         && failure.Status.Detail.StartsWith("there is no kind", StringComparison.Ordinal);

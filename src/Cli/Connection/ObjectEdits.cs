@@ -87,18 +87,11 @@ static class ObjectEdits
             Patch = ByteString.CopyFromUtf8(patch.ToJsonString()),
             RequestId = Guid.NewGuid().ToString("N"),
         };
-        try
-        {
-            var reply = await cluster.AskAsync(client =>
-                client.PatchAsync(request, cancellationToken: token).ResponseAsync
-            );
-            foreach (var warning in reply.Warnings)
-                await Console.Error.WriteLineAsync($"warning: {warning}");
-        }
-        catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
-        {
-            await cluster.SendObjectAsync(live, changed, token);
-        }
+        var reply = await cluster.AskAsync(client =>
+            client.PatchAsync(request, cancellationToken: token).ResponseAsync
+        );
+        foreach (var warning in reply.Warnings)
+            await Console.Error.WriteLineAsync($"warning: {warning}");
     }
 
     /// <exception cref="RpcException">Aborted, if <paramref name="live"/> is outdated.</exception>

@@ -85,7 +85,6 @@ sealed record Query(string Namespace, string Selector)
             ];
         }
 
-        var matches = FieldFilter(target.Kind);
         var list = new ListRequest
         {
             Kind = target.Kind.StorageName,
@@ -102,7 +101,7 @@ sealed record Query(string Namespace, string Selector)
             var reply = await cluster.AskAsync(client =>
                 client.ListAsync(list, cancellationToken: token).WithWarningsAsync(Warn)
             );
-            found.AddRange(reply.Resources.Select(message => message.ToResource()).Where(matches));
+            found.AddRange(reply.Resources.Select(message => message.ToResource()));
             if (reply.Continue.Length == 0)
                 return found;
             list.Continue = reply.Continue;
@@ -111,7 +110,7 @@ sealed record Query(string Namespace, string Selector)
 
     /// <summary>
     /// For commands that only read: <c>endpoints NAME</c> is the EndpointSlice of that name, else the Endpoints, else the
-    /// slices of the Service, which is all that a cluster of an earlier release has.
+    /// slices of the Service.
     /// </summary>
     public async Task<IReadOnlyList<Resource>> FindToShowAsync(
         ClusterConnection cluster,
@@ -135,7 +134,7 @@ sealed record Query(string Namespace, string Selector)
         }
     }
 
-    /// <summary>The objects of a kind; none from a server of an earlier release that does not know the kind.</summary>
+    /// <summary>The objects of a kind; none if it is a custom kind that the server does not serve.</summary>
     public async Task<IReadOnlyList<Resource>> FindIfServedAsync(
         ClusterConnection cluster,
         ResourceDefinition kind,
@@ -173,24 +172,8 @@ sealed record Query(string Namespace, string Selector)
         return named;
     }
 
-    /// <summary>Applies the field selector again, because a server of an earlier release ignores it.</summary>
-    public Func<Resource, bool> FieldFilter(ResourceDefinition kind)
-    {
-        if (Fields.Length == 0)
-            return static _ => true;
-        var selector = FieldSelector.Parse(Fields, kind);
-        return resource => selector.Matches(resource, each => WithDefaults(each, kind));
-    }
-
     public string NothingFound(IReadOnlyList<Target> wanted) =>
         wanted.All(target => !target.Kind.Namespaced) || Namespace.Length == 0
             ? "No resources found."
             : $"No resources found in {Namespace} namespace.";
-
-    static JsonObject WithDefaults(Resource resource, ResourceDefinition kind)
-    {
-        var json = ObjectDecoder.Decode(JsonNode.Parse(ModelJson.Encode(resource))!.AsObject(), kind.Schema); // a record is an object
-        UpstreamDefaults.Apply(json, kind.Schema);
-        return json;
-    }
 }

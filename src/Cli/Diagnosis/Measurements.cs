@@ -8,7 +8,7 @@ using Orchestrator.Diagnosis.Outcomes;
 namespace Orchestrator.Cli.Diagnosis;
 
 /// <summary>What a diagnosis needs beside objects: the servers' own findings, and the machines' outcomes.</summary>
-/// <param name="Outcomes">Null if they could not be read, as from a server of an earlier release.</param>
+/// <param name="Outcomes">Null if the user may not read them.</param>
 sealed record Measurements(IReadOnlyList<Finding> Checks, OutcomeSet? Outcomes)
 {
     public static Measurements None { get; } = new([], null);
@@ -44,10 +44,7 @@ sealed record Measurements(IReadOnlyList<Finding> Checks, OutcomeSet? Outcomes)
                 reply.Outcomes is { } report ? new([.. report.Outcomes.Select(each => each.ToOutcome())]) : null
             );
         }
-        catch (RpcException failure)
-            when (failure.StatusCode == StatusCode.Unimplemented
-                || (failure.StatusCode == StatusCode.PermissionDenied && !runTests)
-            )
+        catch (RpcException failure) when (failure.StatusCode == StatusCode.PermissionDenied && !runTests)
         {
             return None;
         }

@@ -7,10 +7,9 @@ using Orchestrator.Contracts;
 namespace Orchestrator.Cli.Diagnosis;
 
 /// <summary>How far back <c>orch rollback</c> reaches, in one namespace or in all.</summary>
-/// <param name="UnixMilliseconds">0 from an earlier release.</param>
 sealed record UndoReach(long? Revision, long UnixMilliseconds, string? Error = null)
 {
-    /// <summary>A server of an earlier release waits for a quorum, which the rest of a status does not need.</summary>
+    /// <summary>The rest of a status is shown without it.</summary>
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
     public static async Task<UndoReach> ReadAsync(ClusterConnection cluster, string scope, CancellationToken token)

@@ -54,6 +54,11 @@ static class Failures
             await Console.Error.WriteLineAsync($"error: the request was interrupted{(failure.Status.Detail.Length > 0 ? $": {failure.Status.Detail}" : "")}; it may or may not have been applied");
             return failed;
         }
+        catch (RpcException failure) when (failure.StatusCode == StatusCode.Unimplemented)
+        {
+            await Console.Error.WriteLineAsync("error: the server's release is too old for this command; upgrade it (docs/upgrading.md)");
+            return failed;
+        }
         catch (RpcException failure)
         {
             HasMissed |= failure.StatusCode == StatusCode.NotFound;

@@ -165,8 +165,4 @@ public sealed record ClusterFacts(IReadOnlyList<Node> Nodes, IReadOnlyList<strin
 
     /// <summary>The ClusterIssuers and TLS Secrets of the project's routes that are known to exist.</summary>
     public IReadOnlyCollection<ResourceKey> CertificateSources { get; init; } = [];
-
-    /// <summary>An agent of release 0.2 or before ignores the annotations of later templates.</summary>
-    public bool HasOlderNodes =>
-        Nodes.Any(node => node.Status.NodeInfo?.AgentVersion is ['0', '.', '1' or '2', '.', ..]);
 }

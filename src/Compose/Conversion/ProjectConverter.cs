@@ -128,11 +128,7 @@ public static class ProjectConverter
         );
         pod.Source.Warn(
             $"keeps the mounts, image and restarts of release 0.2{dropped}, until "
-                + (
-                    pod.Project.Target.Cluster?.HasOlderNodes == true
-                        ? "every node is upgraded"
-                        : "it is recreated; save files outside its volumes with `orch compose cp`, then run `up --force-recreate`"
-                )
+                + "it is recreated; save files outside its volumes with `orch compose cp`, then run `up --force-recreate`"
         );
     }
 

@@ -55,15 +55,6 @@ static class AlertRequests
         return (url, format);
     }
 
-    /// <summary>An older leader would send plain JSON in place of a format that it does not know.</summary>
-    public static void RequireSupport(ClusterState state, string format)
-    {
-        if (format == AlertFormats.Discord && !ServerFeatures.AllHave(state, ServerFeatures.DiscordAlerts))
-            throw new RpcException(
-                new(StatusCode.FailedPrecondition, "the format discord needs all servers to be upgraded")
-            );
-    }
-
     public static Silence SilenceOf(AddSilenceRequest request, string author, DateTimeOffset now)
     {
         var labels = request.Labels ?? new();

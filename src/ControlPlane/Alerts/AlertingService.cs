@@ -36,8 +36,7 @@ sealed class AlertingService(
         {
             var (url, format) = AlertRequests.Destination(request);
             context.User().Audit?.Annotate("orchestrator/receiver", request.Name);
-            var state = await ReadUpgradedAsync(context);
-            AlertRequests.RequireSupport(state, format);
+            var state = await store.ReadAsync(context.CancellationToken);
             var record = AlertRecords.ReceiverPrefix + request.Name;
             var old = state.Read<Receiver>(record);
             if (old is null && state.Records(AlertRecords.ReceiverPrefix).Count() >= MaxReceivers)
@@ -103,7 +102,7 @@ sealed class AlertingService(
             var now = clock.GetUtcNow();
             var silence = AlertRequests.SilenceOf(request, context.User().Name, now);
             context.User().Audit?.Annotate("orchestrator/silence", silence.Id);
-            var state = await ReadUpgradedAsync(context);
+            var state = await store.ReadAsync(context.CancellationToken);
             var others = AlertRecords.Settings(state).Silences.Where(each => each.Id != silence.Id).ToList();
             if (others.Count(each => each.EndsAt > now) >= MaxSilences)
                 throw Rejected($"a cluster has at most {MaxSilences} silences");
@@ -202,15 +201,6 @@ sealed class AlertingService(
     }
 
     static RpcException Rejected(string why) => new(new Status(StatusCode.FailedPrecondition, why));
-
-    // An older leader would send nothing, in silence.
-    async Task<ClusterState> ReadUpgradedAsync(ServerCallContext context)
-    {
-        var state = await store.ReadAsync(context.CancellationToken);
-        return ServerFeatures.AllHave(state, ServerFeatures.Alerts)
-            ? state
-            : throw Rejected("alerts need all servers to be upgraded");
-    }
 
     async Task<AlertingDone> WriteAsync(ServerCallContext context, List<Operation> operations) =>
         operations.Count > 0

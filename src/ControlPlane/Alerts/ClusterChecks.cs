@@ -39,7 +39,7 @@ sealed class ClusterChecks(
     public async Task<OutcomeSet> OutcomesAsync(CancellationToken token) =>
         new((await OutcomesAsync(runTests: false, token)).ConvertAll(each => each.ToOutcome()));
 
-    /// <summary>Without what <c>orch</c> reads by itself, so that it also works with older servers.</summary>
+    /// <summary>Without what <c>orch</c> reads by itself.</summary>
     public async Task<List<Finding>> ForClientsAsync(CancellationToken token)
     {
         var (usage, servers) = (metrics.GatherAsync(token), probes.AllAsync(token));

@@ -83,8 +83,6 @@ static class ReplicationFindings
             return KnownVolume.BoundTo(state, claim.Key)?.IsReplicated() == true
                 ? null
                 : new(claim.Key, "it asks for replication, but its volume is not replicated") { Advice = convert };
-        if (!ServerFeatures.AllHave(state, ServerFeatures.VolumeReplication))
-            return new(claim.Key, "it gets no replicated volume until all servers are upgraded");
         var refusals =
             from pod in state.In<Pod>(Pod.KindName, claim.Namespace)
             where pod.Spec.NodeName is not null && !pod.IsTerminal() && pod.Uses(claim)

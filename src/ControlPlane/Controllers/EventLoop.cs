@@ -39,8 +39,6 @@ sealed partial class EventLoop(RequestPipeline pipeline, ClusterStore store, Tim
             await Task.Delay(Gathering, clock, token);
             var (state, after) = (store.Current, seen);
             seen = state.Revision;
-            if (!ServerFeatures.AllHave(state, ServerFeatures.KubernetesApi))
-                continue;
             await UnlessUnavailableAsync(RecordAsync(Derive(state, after, limiter), token));
             var stored = store.Current.Objects.GetValueOrDefault(TransientKinds.Event)?.Count ?? 0;
             if (stored <= EventWrites.MaxStored && clock.GetElapsedTime(expiredAt) < ExpiryPeriod)

@@ -113,8 +113,7 @@ sealed class PlanAdmission(ClusterStore store, LeaderWriter writer, TimeProvider
         {
             Time = clock.GetUtcNow(),
         };
-        if (ServerFeatures.AllHave(state, ServerFeatures.KubernetesApi))
-            await writer.WriteAsync(EventWrites.Record(state, [failed], NewIds()), "Events", token);
+        await writer.WriteAsync(EventWrites.Record(state, [failed], NewIds()), "Events", token);
     }
 
     /// <summary>The service account that creates such pods in Kubernetes. Policies exempt controllers by these names.</summary>

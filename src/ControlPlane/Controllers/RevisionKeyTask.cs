@@ -16,7 +16,7 @@ sealed class RevisionKeyTask(ClusterStore store, RequestPipeline pipeline, TimeP
         || change.After is Namespace { Name: "kube-system" }
         || (
             change.Key.Kind == Record.KindName
-            && change.Key.Name.StartsWith(ServerFeatures.RecordPrefix, StringComparison.Ordinal)
+            && change.Key.Name.StartsWith(ClusterVersion.RecordPrefix, StringComparison.Ordinal)
         );
 
     protected override IEnumerable<Operation> Decide(ClusterState state, Ids ids) =>

@@ -79,8 +79,6 @@ static class EncryptionSwitch
 
     static string? Obstacle(ClusterState state)
     {
-        if (!ServerFeatures.AllHave(state, ServerFeatures.PodEncryption))
-            return "upgrade all servers";
         var members = MemberCidrs.Current(state);
         var unconnected = MemberRecord
             .All(state)

@@ -46,8 +46,6 @@ static class MemberCidrs
                 null,
                 caller.Purpose == Purpose.Server ? null : "a node has its name; join it under another --name"
             );
-        if (!ServerFeatures.AllHave(state, ServerFeatures.NetworkMembers))
-            return (null, "upgrade all servers");
         if (!IPAddress.TryParse(report.Address, out var address) || !IsRoutable(state, address))
             return (null, "nodes can't route to its address; set --advertise to an IPv4 address that they reach");
         if (report.Mode == NetworkMemberMode.Unspecified)

@@ -10,8 +10,8 @@ namespace Orchestrator.ControlPlane.Network;
 /// <summary>The policies of routes as ingresses are told them.</summary>
 static class PolicyMessages
 {
-    /// <summary>Adds them to a route's message. An ingress that does not know access policies sees a blocked route.</summary>
-    public static IEnumerable<Contract.Route> With(Contract.Route message, Route route)
+    /// <summary>Adds them to a route's message.</summary>
+    public static Contract.Route With(Contract.Route message, Route route)
     {
         var policy = route.Policy;
         if (route.Regex is { } regex)
@@ -35,25 +35,8 @@ static class PolicyMessages
         message.Mirrors.AddRange(
             policy.Mirrors.Select(each => new Contract.Mirror { Backend = each.Backend, Fraction = each.Fraction })
         );
-        if (policy.Access is not { } access)
-            return [message];
-        (message.Access, message.GuardedBackend) = (Of(access), message.Backend);
-        (message.Backend, message.Blocked) = (Backend.Blocked.Id, true);
-        if (route.Regex is null)
-            return [message];
-        // Such an ingress takes the expression as a literal path, and would leave its requests to a broader route.
-        Contract.Route bound = new()
-        {
-            Id = route.Id + "+bound",
-            Host = route.Host,
-            Path = route.Regex.LiteralPrefix,
-            Order = route.Order,
-            Backend = Backend.Blocked.Id,
-            Blocked = true,
-            TextPrefix = true,
-            Superseded = true,
-        };
-        return route.Only.Tls is null ? [message, bound] : [message];
+        message.Access = policy.Access is { } access ? Of(access) : null;
+        return message;
     }
 
     public static Contract.Passthrough Of(Passthrough passthrough) =>

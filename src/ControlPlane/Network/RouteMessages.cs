@@ -11,14 +11,14 @@ namespace Orchestrator.ControlPlane.Network;
 static class RouteMessages
 {
     // An unchanged item keeps its message, by which a delta knows it.
-    static readonly ConditionalWeakTable<Route, Contract.Route[]> Routes = [];
+    static readonly ConditionalWeakTable<Route, Contract.Route> Routes = [];
     static readonly ConditionalWeakTable<Backend, Contract.Backend> Backends = [];
     static readonly ConditionalWeakTable<SiteCertificate, Contract.SiteCertificate> Certificates = [];
 
     public static Contract.RouteTable Of(RouteTable table)
     {
         var message = new Contract.RouteTable { Revision = table.Revision };
-        message.Routes.AddRange(table.Routes.SelectMany(route => Routes.GetValue(route, static route => [.. PolicyMessages.With(Of(route), route)])));
+        message.Routes.AddRange(table.Routes.Select(route => Routes.GetValue(route, static route => PolicyMessages.With(Of(route), route))));
         message.Passthroughs.AddRange(table.Passthroughs.Select(PolicyMessages.Of));
         if (message.Routes.Any(route => route.Blocked) && !table.Backends.Contains(Backend.Blocked)) message.Backends.Add(Of(Backend.Blocked));
         message.Backends.AddRange(table.Backends.Select(backend => Backends.GetValue(backend, Of)));

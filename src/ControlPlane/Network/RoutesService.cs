@@ -28,6 +28,9 @@ sealed partial class RoutesService(ClusterStore store, Followers followers, Hear
     public override async Task Watch(IAsyncStreamReader<RoutesRequest> requestStream, IServerStreamWriter<Contract.RouteTable> responseStream, ServerCallContext context)
     {
         if (!await requestStream.MoveNext(context.CancellationToken)) return;
+        // It would serve a route without its access policy.
+        if (requestStream.Current is { HttpPort: 0, HttpsPort: 0, TakesDeltas: false })
+            throw Servers.OldPeers.Refuse(options, context.Caller().Name, Model.Meta.ClusterVersion.Refusal($"the ingress of {context.Caller().Name} is older than 0.4"));
         if (!await HearsAsync(context.CancellationToken)) throw Deaf(); // its table may be older than the ingress's own
         Connected(requestStream.Current.Ingress);
         IngressPorts ports = new(requestStream.Current.HttpPort, requestStream.Current.HttpsPort);

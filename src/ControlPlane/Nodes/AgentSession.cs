@@ -59,26 +59,16 @@ sealed partial class AgentSession(
         if (!await incoming.MoveNext(token) || incoming.Current.Hello?.Node is not { } hello)
             throw RpcErrors.Invalid("the first message of a session must be a hello");
         if (hello.Name != caller.Name) throw NotYours($"node {hello.Name} is not {caller.Name}: an agent may act only for its own node");
+        var described = Described(hello.ToResource<Node>(), caller.Name);
+        if (ClusterVersion.Refusal($"node {caller.Name}", described.Status.NodeInfo.AgentVersion) is { } tooOld) throw Servers.OldPeers.Refuse(options, caller.Name, tooOld);
         _knowsEncryption = incoming.Current.Hello.KnowsEncryption;
         _inventory = InventoryIn(incoming.Current.Hello.Volumes);
         _presented = incoming.Current.Hello.Watermark;
-        var session = await RpcErrors.Translated(() => OpenAsync(Described(hello.ToResource<Node>(), caller.Name), caller.Purpose == Purpose.Server, incoming.Current.Hello.Starts, incoming.Current.Hello.AddressLost, token));
+        var session = await RpcErrors.Translated(() => OpenAsync(described, caller.Purpose == Purpose.Server, incoming.Current.Hello.Starts, incoming.Current.Hello.AddressLost, token));
         Opened(session.Node, session.Epoch);
-        calls.Attach(session.Node, _outgoing.Writer, incoming.Current.Hello.IgnoresRepeatedCalls);
+        calls.Attach(session.Node, _outgoing.Writer);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(token);
-        using var feed = new PodFeed(
-            store,
-            tokens,
-            session.Node,
-            incoming.Current.Hello.TakesChanges,
-            _outgoing.Writer,
-            clock
-        )
-        {
-            KnowsRuntimeClasses = incoming.Current.Hello.KnowsRuntimeClasses,
-            KnowsExternalVolumes = incoming.Current.Hello.KnowsExternalVolumes,
-            KnowsIsolation = incoming.Current.Hello.KnowsIsolation,
-        };
+        using var feed = new PodFeed(store, tokens, session.Node, _outgoing.Writer, clock) { KnowsIsolation = incoming.Current.Hello.KnowsIsolation };
         var loops = new[] { SendAsync(outgoing, over.Token), peers.FollowAsync(_outgoing.Writer, over.Token), feed.FollowAsync(over.Token), ReceiveAsync(session, feed, incoming, over.Token), TakeAsync(session, over.Token) };
         try
         {

@@ -35,11 +35,7 @@ sealed partial class LeaseReporter(
             if (store.Leader is not { } leader || !life.ApplicationStarted.IsCancellationRequested)
                 continue;
             leases.Opened();
-            if (
-                store.IsLeader
-                || report.Count == 0
-                || !ServerFeatures.AllHave(store.Current, ServerFeatures.LeaseReports)
-            )
+            if (store.IsLeader || report.Count == 0 || !ClusterVersion.IsCurrent(store.Current))
                 continue;
 
             // A call to a leader that hangs must not delay the first one to its successor.

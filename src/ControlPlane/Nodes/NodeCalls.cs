@@ -37,12 +37,11 @@ sealed class NodeCalls(NodeSessions sessions, PeerClients peers, ControlPlaneOpt
     readonly ConcurrentDictionary<string, ChannelWriter<ServerMessage>> _sessionsHere = new(StringComparer.Ordinal);
     readonly ConcurrentDictionary<string, Pending> _pending = new(StringComparer.Ordinal);
 
-    /// <summary>The session of a node is held here from now on.</summary>
-    /// <param name="ignoresRepeatedCalls">Its agent may get the unopened calls again, which were perhaps lost with the last session.</param>
-    public void Attach(string node, ChannelWriter<ServerMessage> session, bool ignoresRepeatedCalls)
+    /// <summary>The session of a node is held here from now on. Unopened calls are sent again, since they may have been lost with the last one.</summary>
+    public void Attach(string node, ChannelWriter<ServerMessage> session)
     {
         _sessionsHere[node] = session;
-        foreach (var pending in _pending.Values.Where(each => ignoresRepeatedCalls && each.Node == node))
+        foreach (var pending in _pending.Values.Where(each => each.Node == node))
             session.TryWrite(new ServerMessage { Call = pending.Call }); // in a full queue it times out
     }
 

@@ -24,7 +24,7 @@ sealed class NodeSessions(
     public TimeSpan FenceDelay => IsUpgrading ? ClusterTiming.UpgradeFenceDelay : ClusterTiming.FenceDelay;
 
     /// <summary>A server of release 0.4 is a member, which knows of heartbeats only through the grains.</summary>
-    bool IsUpgrading => !ServerFeatures.AllHave(store.Current, ServerFeatures.LeaseReports);
+    bool IsUpgrading => !ClusterVersion.IsCurrent(store.Current);
 
     public void Renew(NodeSession session) => leases.Renew(session);
 

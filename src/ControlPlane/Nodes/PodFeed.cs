@@ -16,7 +16,7 @@ using Orchestrator.Volumes.Backups;
 namespace Orchestrator.ControlPlane.Nodes;
 
 /// <summary>Tells the agent of one session what its pods are, and what they refer to.</summary>
-sealed class PodFeed(ClusterStore store, PodTokens tokens, string node, bool takesChanges, ChannelWriter<ServerMessage> outgoing, TimeProvider clock) : IDisposable
+sealed class PodFeed(ClusterStore store, PodTokens tokens, string node, ChannelWriter<ServerMessage> outgoing, TimeProvider clock) : IDisposable
 {
     /// <summary>How long changes are gathered before the agent hears of them.</summary>
     static readonly TimeSpan Gathering = TimeSpan.FromMilliseconds(5);
@@ -25,15 +25,9 @@ sealed class PodFeed(ClusterStore store, PodTokens tokens, string node, bool tak
     static readonly ConditionalWeakTable<Pod, Pod> Restricted = [];
 
     readonly SemaphoreSlim _telling = new(1);
-    readonly ToldPods _pods = new(takesChanges);
+    readonly ToldPods _pods = new();
     Contents? _contents;
     long _toldUpTo;
-
-    /// <summary>False holds back new pods with a RuntimeClass until the agent is upgraded.</summary>
-    public bool KnowsRuntimeClasses { get; init; }
-
-    /// <summary>Any other agent mounts no external volume, and may be unable to read what they need.</summary>
-    public bool KnowsExternalVolumes { get; init; }
 
     /// <summary>False holds back new isolated pods until the agent is upgraded.</summary>
     public bool KnowsIsolation { get; init; }
@@ -64,15 +58,13 @@ sealed class PodFeed(ClusterStore store, PodTokens tokens, string node, bool tak
             var own = state.PodsOn(node).Where(pod => ToldPods.IsOn(node, pod)).ToList();
             var placed = own.Select(pod => WithEgress(state, pod)).Where(pod => !IsHeldBack(pod)).ToList();
             var references = placed.SelectMany(pod => pod.Contents(state)).Concat(KubernetesService.Keys).ToHashSet();
-            if (KnowsRuntimeClasses)
-                references.UnionWith(placed.Select(pod => RuntimeClass.KeyOf(pod.Spec)).OfType<ResourceKey>());
-            var mounting = KnowsExternalVolumes ? placed : [];
-            if (KnowsExternalVolumes) references.UnionWith(StorageFeed.References(state, node, mounting));
+            references.UnionWith(placed.Select(pod => RuntimeClass.KeyOf(pod.Spec)).OfType<ResourceKey>());
+            references.UnionWith(StorageFeed.References(state, node, placed));
 
             GatedVolumes gated = new(node);
 
             // First, so that no pod begins without what it refers to.
-            var contents = ContentsOf(references.Select(key => gated.Find(state, key)).Concat(tokens.Storage.Tokens(state, mounting)));
+            var contents = ContentsOf(references.Select(key => gated.Find(state, key)).Concat(tokens.Storage.Tokens(state, placed)));
             if (!contents.Equals(_contents)) await outgoing.WriteAsync(new ServerMessage { Contents = contents }, token);
             _contents = contents;
             if (_pods.Next(state.Revision, tokens.AddTo(state, SavedMount.Guard(state, placed, references))) is { } pods)
@@ -106,7 +98,7 @@ sealed class PodFeed(ClusterStore store, PodTokens tokens, string node, bool tak
     }
 
     bool IsHeldBack(Pod pod) =>
-        ((!KnowsRuntimeClasses && RuntimeClass.KeyOf(pod.Spec) is not null) || (!KnowsIsolation && PodEgress.Isolates(PodEgress.Of(pod))))
+        !KnowsIsolation && PodEgress.Isolates(PodEgress.Of(pod))
         && pod.Status.StartTime is null
         && !pod.IsBeingDeleted();
 

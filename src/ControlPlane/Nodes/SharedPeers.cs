@@ -36,10 +36,7 @@ sealed class SharedPeers(ClusterStore store, ControlPlaneOptions options, TimePr
 
     /// <summary>Each new session changes its node, and none of this.</summary>
     public static bool IsNews(Change change) => change.Key == NetworkMember.RecordKey || ServerInfo.Is(change.Key) || MeshState.Is(change.Key) || (change.Key.Kind == Node.KindName
-        && (change is not { Before: Node was, After: Node now } || was.Spec.PodCidr != now.Spec.PodCidr || was.Status.InternalIp() != now.Status.InternalIp()
-            || PinsTunnelSource(was) != PinsTunnelSource(now)));
-
-    static bool PinsTunnelSource(Node node) => node.Status.NodeInfo.AgentVersion is not ['0', '.', '1' or '2' or '3', '.', ..];
+        && (change is not { Before: Node was, After: Node now } || was.Spec.PodCidr != now.Spec.PodCidr || was.Status.InternalIp() != now.Status.InternalIp()));
 
     /// <summary>A revoked node loses its key, and a rotation waits for nodes that are not ready.</summary>
     static bool ConcernsKeys(Change change) => MemberRecord.Is(change.Key) || (change is { Before: Node was, After: Node now } && was.IsReady() != now.IsReady());
@@ -54,7 +51,7 @@ sealed class SharedPeers(ClusterStore store, ControlPlaneOptions options, TimePr
             peers.Nodes.AddRange(state.All<Node>(Node.KindName).Select(node => new PeerNode { Name = node.Name, Address = node.Status.InternalIp() ?? "", PodCidr = node.Spec.PodCidr ?? "", WireGuard = NodeKeys.PeerOf(state, node.Name) }));
             peers.Nodes.AddRange(MemberCidrs.Routed(state).Select(member =>
                 new PeerNode { Name = member.Name, Address = member.Address, PodCidr = member.PodCidr, WireGuard = NodeKeys.PeerOf(state, member.Name), NetworkOnly = true }));
-            peers.FilterTunnel = state.All<Node>(Node.KindName).All(PinsTunnelSource);
+            peers.FilterTunnel = true; // an agent of release 0.4 waits for this
             peers.Encryption = EncryptionSwitch.ModeFor(state, options.PodEncryption);
             peers.Servers.AddRange(ServerInfo.All(state).Select(server => server.Api));
             _revision = state.Revision;

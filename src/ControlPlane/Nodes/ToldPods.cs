@@ -7,7 +7,7 @@ using Orchestrator.Model.State;
 namespace Orchestrator.ControlPlane.Nodes;
 
 /// <summary>What an agent has been told of its pods in this session, so that it is told of nothing twice. What it reports itself is no news to it.</summary>
-sealed class ToldPods(bool takesChanges)
+sealed class ToldPods
 {
     Dictionary<string, Pod>? _told;
 
@@ -20,7 +20,7 @@ sealed class ToldPods(bool takesChanges)
         List<string> removed = before is null ? [] : [.. before.Keys.Where(uid => !now.ContainsKey(uid))];
         _told = now;
         if (before is not null && news.Count == 0 && removed.Count == 0) return null;
-        var onlyChanges = takesChanges && before is not null;
+        var onlyChanges = before is not null;
         var pods = new Contracts.Pods { Revision = revision, ChangesOnly = onlyChanges };
         pods.Pods_.AddRange((onlyChanges ? news : placed).Select(pod => pod.ToMessage()));
         if (onlyChanges) pods.Removed.AddRange(removed);

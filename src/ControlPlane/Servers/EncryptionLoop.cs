@@ -34,8 +34,7 @@ sealed partial class EncryptionLoop(
     // The same for every retry, so that failures don't fill the key files.
     EncryptionKey? _firstKey;
 
-    bool CanEnable =>
-        store.ActiveKeyId is null && ServerFeatures.AllHave(store.Current, ServerFeatures.SecretEncryption);
+    bool CanEnable => store.ActiveKeyId is null;
 
     /// <summary>The API starts after this, so a new cluster has its key before its first Secret.</summary>
     public override async Task StartAsync(CancellationToken cancellationToken)

@@ -45,10 +45,6 @@ sealed class HistoryBackfill(ClusterStore store, PeerClients peers, ControlPlane
             outcome.Succeeded();
             return isDone;
         }
-        catch (RpcException earlierRelease) when (earlierRelease.StatusCode == StatusCode.Unimplemented)
-        {
-            return true; // its snapshot had all of its history
-        }
         catch (Exception failure) when (failure is RpcException or HistoryUnavailableException)
         {
             token.ThrowIfCancellationRequested();

@@ -35,10 +35,6 @@ public static class KeyExchange
                     return [];
                 failures.Add($"{server.Authority}: it lacks the key too");
             }
-            catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented && needed.Count == 0)
-            {
-                return []; // a cluster with a server of an earlier release has no key
-            }
             catch (RpcException failure) when (!token.IsCancellationRequested)
             {
                 failures.Add($"{server.Authority}: {failure.Reason()}");
@@ -76,9 +72,7 @@ public static class KeyExchange
             catch (RpcException failure) when (!token.IsCancellationRequested)
             {
                 throw Rejected(
-                    failure.StatusCode == StatusCode.Unimplemented
-                        ? $"server {server.Name} ({server.Version}) does not support encryption; upgrade it first"
-                        : $"server {server.Name} did not receive the new key ({failure.Reason()}); start it, or run `orch cluster remove {server.Name}`"
+                    $"server {server.Name} did not receive the new key ({failure.Reason()}); start it, or run `orch cluster remove {server.Name}`"
                 );
             }
         }

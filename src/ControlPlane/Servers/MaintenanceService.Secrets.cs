@@ -46,10 +46,8 @@ sealed partial class MaintenanceService
                     $"a Secret's namespace and name have 1 to {MaxNameLength} characters each, and no slash"
                 );
             await store.ReadAsync(context.CancellationToken);
-            if (store.ActiveKeyId is null) // a server of an earlier release would ignore the purge
-                throw Refused(
-                    "nothing was purged: that needs encryption, which starts once all servers are upgraded and running"
-                );
+            if (store.ActiveKeyId is null)
+                throw Refused("nothing was purged: that needs encryption, which starts once all servers run");
             var (secret, user) = (
                 new ResourceKey(Secret.KindName, request.Namespace, request.Name),
                 context.User().Name

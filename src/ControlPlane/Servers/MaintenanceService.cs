@@ -60,11 +60,8 @@ sealed partial class MaintenanceService(
         var state = await store.ReadAsync(context.CancellationToken);
         var other = ServerInfo.All(state).FirstOrDefault(each => (each.Name == request.Name) != (each.Raft == request.Raft));
         if (other is not null) throw Refused($"a server {other.Name} already exists at {other.Raft}; remove it first: orch cluster remove {other.Name}");
-        var info = new ServerInfo(request.Name, raft.ToString(), request.Api.TrimEnd('/'), request.Version)
-        {
-            // Until it registers its own, which a learner never does, it must not turn off what the cluster already uses.
-            Features = [.. ServerFeatures.Own.Where(feature => ServerFeatures.AllHave(state, feature))],
-        };
+        if (ClusterVersion.Refusal($"server {request.Name}", request.Version) is { } tooOld) throw Refused(tooOld);
+        var info = new ServerInfo(request.Name, raft.ToString(), request.Api.TrimEnd('/'), request.Version);
         if (info.Put(state) is { } operation) await WriteAsync([operation], context);
         Added(info.Name, info.Raft);
         return Members(store.Current);

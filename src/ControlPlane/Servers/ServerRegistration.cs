@@ -37,7 +37,6 @@ sealed partial class ServerRegistration(
     {
         Words = Vocabulary.Own.Id,
         PodEncryption = options.PodEncryption,
-        Features = Model.Meta.ServerFeatures.Own,
         Vip = options.Vip is { } vip ? new($"{vip}", $"https://{new IPEndPoint(vip, options.ApiAddress.Port)}", options.HasIngress) : null,
     };
 

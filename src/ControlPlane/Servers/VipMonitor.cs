@@ -68,7 +68,7 @@ public sealed partial class VipMonitor(
         {
             // A server that joins has no state at first.
             var state = store.Current;
-            if (isHeld && !state.IsCopy() && state.Records(Model.Meta.ServerFeatures.RecordPrefix).Any())
+            if (isHeld && !state.IsCopy() && state.Records(Model.Meta.ClusterVersion.RecordPrefix).Any())
                 isHeld = !TryRelease();
             var health = Health;
             var status = await report((int)health, stoppingToken);

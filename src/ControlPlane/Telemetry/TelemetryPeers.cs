@@ -163,10 +163,10 @@ sealed class TelemetryPeers(
         }
         catch (RpcException failure) when (!token.IsCancellationRequested)
         {
-            // A server that is down is reported as such, and one of an earlier release has nothing.
+            // A server that is down is reported as such.
             if (failure.StatusCode is StatusCode.Unknown or StatusCode.ResourceExhausted)
                 outcome.Failed(ErrorText.Of(failure));
-            return failure.StatusCode == StatusCode.Unimplemented;
+            return false;
         }
     }
 

@@ -33,12 +33,7 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
     public bool IsSoleMember => Opened.Store.IsSoleMember;
 
     public bool MayPause =>
-        IsSoleMember
-        || (
-            Opened.Store.IsSpare
-            && settings.Timing.ElectionTimeout > ClusterTiming.Stall
-            && ServerFeatures.AllHave(Opened.Store.Current, ServerFeatures.SlowHeartbeats)
-        );
+        IsSoleMember || (Opened.Store.IsSpare && settings.Timing.ElectionTimeout > ClusterTiming.Stall);
 
     public Task<Exception> Failed => Opened.Store.Failed;
 

@@ -91,6 +91,7 @@ static class TaskFindings
             "its ingress rejects a client's connections",
             "block the client; if it is a proxy, name it as trusted"
         ),
+        new(OldPeer, "it refuses a machine that is too old", "upgrade that machine", MinFailures: 1),
         new(ApiFlood, "a user floods the API", "fix or stop the client, or revoke its credential"),
         new(Checks.LogFlood, "floods its log, which soon drops older lines", "lower its log level, or fix the error"),
         new(Checks.DnsFlood, "floods its node's DNS server", "make it cache names, and wait before it retries"),

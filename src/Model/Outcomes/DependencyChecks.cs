@@ -41,6 +41,7 @@ public static class DependencyChecks
     /// <summary>Overload. The targets are a user, an ingress, and none.</summary>
     public const string ApiFlood = "api-flood",
         IngressBehind = "ingress-behind",
+        OldPeer = "old-peer",
         ClientConnections = "client-connections";
 
     /// <summary>Tasks of any machine.</summary>

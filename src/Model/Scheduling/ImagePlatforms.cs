@@ -82,7 +82,7 @@ public sealed class ImagePlatforms
         named.Split('/', 2) is [var host, var rest]
         && host.Contains("__", StringComparison.Ordinal)
         && state
-            .Records(ServerFeatures.RecordPrefix)
+            .Records(ClusterVersion.RecordPrefix)
             .Any(server => WithoutColon(new Uri($"{JsonNode.Parse(server.Data)?["Api"]}").Authority) == host)
         && !state.Records($"{ManifestPrefix}{named} ").Any()
             ? rest

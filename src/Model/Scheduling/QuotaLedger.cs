@@ -51,7 +51,7 @@ public sealed class QuotaLedger(ClusterState state)
     /// on the same room, one gets a conflict.
     /// </summary>
     public IEnumerable<UpdateStatus> Reservations() =>
-        from charged in ServerFeatures.AllHave(state, ServerFeatures.KubernetesApi) ? _pending : []
+        from charged in _pending
         where charged.Value.Values.Any(amount => amount.Value > 0)
         let quota = (ResourceQuota)state.Find(charged.Key)! // it was charged from this state
         select new UpdateStatus(quota with { Status = Raised(quota, charged.Value) });

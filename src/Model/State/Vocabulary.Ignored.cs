@@ -1,24 +1,14 @@
 using System.Text.Json.Nodes;
-using Orchestrator.Model.Autoscaling;
 using Orchestrator.Model.Gateways;
 using Orchestrator.Model.Meta;
-using Orchestrator.Model.Pods;
-using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Model.State;
 
 public sealed partial class Vocabulary
 {
-    /// <summary>
-    /// These only get a warning. They restrict nothing, manifests have had them without effect, and every StatefulSet
-    /// gets a default for one.
-    /// </summary>
+    /// <summary>They restrict nothing, and manifests have had them without effect in the previous release.</summary>
     static readonly (string Type, string Field)[] SafeToIgnore =
     [
-        (nameof(PodSpec), PodSpec.HostnameOverrideField),
-        (nameof(Volume), ImageVolume.Field),
-        (nameof(StatefulSetRollingUpdate), StatefulSetRollingUpdate.MaxUnavailableField),
-        (nameof(ScalingRules), ScalingRules.ToleranceField),
         (nameof(ParentRef), "port"),
         // Nearly always the defaults, which tools spell out.
         .. from type in (string[])

@@ -48,7 +48,7 @@ public static class DataOwners
     /// <summary>The record that gives existing data to the namespaces that have it now; null unless it is due.</summary>
     public static Record? Migration(ClusterState state)
     {
-        if (state.Find(MigrationKey) is not null || !ServerFeatures.AllHave(state, ServerFeatures.Ownership))
+        if (state.Find(MigrationKey) is not null || !ClusterVersion.IsCurrent(state))
             return null;
         var classes = state
             .All<PersistentVolumeClaim>(PersistentVolumeClaim.KindName)

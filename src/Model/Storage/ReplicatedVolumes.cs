@@ -28,7 +28,7 @@ public static class ReplicatedVolumes
     /// <summary>Whether the claim's next built-in volume is replicated.</summary>
     public static bool IsWanted(ClusterState state, PersistentVolumeClaim claim) =>
         claim.Annotation(VolumeAnnotations.Replicated) == "true"
-        // The built-in class is missing until all servers are upgraded.
+        // The built-in class is missing until a leader has created it.
         || (
             VolumeChoice.ClassOf(state, claim) is { } its
                 ? its.Provisioner == Provisioner

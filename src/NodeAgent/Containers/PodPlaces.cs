@@ -24,8 +24,8 @@ sealed partial class PodPlaces(string data, string run)
 
     public PodNamespaces NamespacesOf(string uid) => new(Path.Combine(RunOf(uid), "ns"));
 
-    /// <summary>The files that containers get of their node. They may write to them, so these are on the disk, where what a pod takes is measured; those of a pod that an older agent has set up stay where they are mounted from.</summary>
-    public string EtcOf(string uid) => Path.Combine(RunOf(uid), "etc") is var older && Directory.Exists(older) ? older : Path.Combine(ContainersOf(uid), "etc");
+    /// <summary>The files that containers get of their node. They may write to them, so these are on the disk, where what a pod takes is measured.</summary>
+    public string EtcOf(string uid) => Path.Combine(ContainersOf(uid), "etc");
 
     public string BundleOf(string uid, string id) => Path.Combine(RunOf(uid), "bundles", Safe(id));
 

@@ -42,18 +42,8 @@ sealed class ShimClient(string podDirectory)
         GraceMilliseconds = (int)grace.TotalMilliseconds,
     }, cancel);
 
-    /// <summary>Lets the containers run without a limit. The shim of an older release can only move its fence, by an hour at most.</summary>
-    public async Task LiftFenceAsync(CancellationToken cancel)
-    {
-        try
-        {
-            await CallAsync(new ShimRequest("unfence"), cancel);
-        }
-        catch (ShimException refused) when (refused.Message.Contains("unknown operation", StringComparison.Ordinal))
-        {
-            await FenceAsync(TimeSpan.FromHours(1), TimeSpan.Zero, cancel);
-        }
-    }
+    /// <summary>Lets the containers run without a limit.</summary>
+    public Task LiftFenceAsync(CancellationToken cancel) => CallAsync(new ShimRequest("unfence"), cancel);
 
     public async Task<IReadOnlyList<ShimContainer>> ListAsync(CancellationToken cancel) =>
         (await CallAsync(new ShimRequest("list"), cancel)).Containers ?? [];
@@ -75,20 +65,6 @@ sealed class ShimClient(string podDirectory)
         }
 
         throw new ShimException($"the shim disconnected while stopping {id}");
-    }
-
-    /// <summary>Whether it can give a container a terminal: one of an older release, which outlives its agent, can't.</summary>
-    public async Task<bool> HasTerminalsAsync(CancellationToken cancel)
-    {
-        try
-        {
-            await CallAsync(new ShimRequest("attach") { Id = "-" }, cancel);
-            return true;
-        }
-        catch (ShimException refused)
-        {
-            return !refused.Message.Contains("unknown operation", StringComparison.Ordinal); // but a container that is unknown
-        }
     }
 
     /// <summary>Connects to the streams of a container.</summary>

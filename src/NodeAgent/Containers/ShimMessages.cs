@@ -17,7 +17,7 @@ sealed record ShimRequest(string Op)
     /// <summary>The path of an OCI runtime other than orun.</summary>
     public string? Runtime { get; init; }
 
-    /// <summary>A last line without a newline stays without one. Older shims add one.</summary>
+    /// <summary>A last line without a newline stays without one.</summary>
     public bool ExactLogEnd { get; init; }
 
     /// <summary>Of a new container: what a falling fence sends before SIGKILL.</summary>
@@ -26,10 +26,10 @@ sealed record ShimRequest(string Op)
     public bool Stdin { get; init; }
     public int? Milliseconds { get; init; }
 
-    /// <summary>A time of the monotonic clock, in milliseconds. Older shims don't look at it.</summary>
+    /// <summary>A time of the monotonic clock, in milliseconds.</summary>
     public long? Until { get; init; }
 
-    /// <summary>How long before the fence's deadline the stop signal is sent. Older shims send none.</summary>
+    /// <summary>How long before the fence's deadline the stop signal is sent.</summary>
     public int? GraceMilliseconds { get; init; }
 }
 

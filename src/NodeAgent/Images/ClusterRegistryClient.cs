@@ -8,9 +8,6 @@ namespace Orchestrator.NodeAgent.Images;
 /// <summary>The cluster's own registry as a node sees it: the same repositories on every server.</summary>
 sealed class ClusterRegistryClient : IDisposable
 {
-    /// <summary>Every registry response has it. A server of an earlier release has no registry.</summary>
-    const string RegistryHeader = "Docker-Distribution-API-Version";
-
     static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>A connection to a server that lost power is found dead after twice this.</summary>
@@ -45,7 +42,6 @@ sealed class ClusterRegistryClient : IDisposable
         if (name.ClusterRepository is null)
             return null;
         List<string> problems = [];
-        var withoutRegistry = false;
         foreach (var server in Servers())
         {
             try
@@ -53,9 +49,7 @@ sealed class ClusterRegistryClient : IDisposable
                 using var response = await Open(server, name, _limits with { AnswerTimeout = patience })
                     .HeadManifestAsync(name.Reference, cancel);
                 var digest = RegistryClient.DigestOf(response);
-                if (!response.Headers.Contains(RegistryHeader))
-                    withoutRegistry |= response.StatusCode < HttpStatusCode.InternalServerError;
-                else if (digest is not null || response.StatusCode == HttpStatusCode.NotFound)
+                if (digest is not null || response.StatusCode == HttpStatusCode.NotFound)
                 {
                     _preferred = server;
                     return digest is null ? null : name.Digest ?? digest;
@@ -69,7 +63,7 @@ sealed class ClusterRegistryClient : IDisposable
             }
         }
 
-        return withoutRegistry || problems.Count == 0
+        return problems.Count == 0
             ? null
             : throw new ImageException(
                 ImageFault.Unreachable,

@@ -84,12 +84,7 @@ sealed partial class KubeletPort(
         }
         catch (Exception failure) when (failure is RpcException or ObjectDisposedException)
         {
-            response = Error(
-                503,
-                failure is RpcException { StatusCode: StatusCode.Unimplemented }
-                    ? "the server's version can't authorize the request; upgrade it"
-                    : "no server responded to authorize the request"
-            );
+            response = Error(503, "no server responded to authorize the request");
         }
         catch (Exception failure) when (!http.RequestAborted.IsCancellationRequested)
         {

@@ -50,10 +50,7 @@ sealed class MemberClient(NodeAgentOptions options, TimeProvider time) : IDispos
         }
         catch (RpcException failure)
         {
-            Failure =
-                failure.StatusCode == StatusCode.Unimplemented
-                    ? "upgrade all servers"
-                    : $"failed to get the peers from {_channel?.Target}: {failure.Reason()}";
+            Failure = $"failed to get the peers from {_channel?.Target}: {failure.Reason()}";
             _channel?.Dispose();
             _channel = null;
             await Task.Delay(RetryDelay, time, cancel);

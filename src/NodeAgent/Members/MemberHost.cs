@@ -16,8 +16,7 @@ public static class MemberHost
     /// <summary>CAP_NET_ADMIN and CAP_NET_RAW (capabilities(7)).</summary>
     const ulong NetworkCapabilities = (1 << 12) | (1 << 13);
 
-    const int DnsPort = 53,
-        ProbedNodes = 8;
+    const int ProbedNodes = 8;
 
     /// <summary>With its remedy; null if this process can configure it.</summary>
     public static string? Problem() =>
@@ -54,23 +53,10 @@ public static class MemberHost
                 .OfType<AddressRange>(),
         ];
 
-    // Older agents have no responder, but a DNS server. A router that intercepts DNS accepts on any address.
     static async Task<bool> ReachesAsync(AddressRange pods, CancellationToken cancel)
     {
-        var responder = EchoTest.ResponderIn(pods.ToNetwork());
-        return await Task.WhenAll(
-            PassesAsync(socket => EchoTest.RunAsync(socket, responder, cancel)),
-            PassesAsync(socket => EchoTest.ConnectAsync(socket, new(pods.At(1), DnsPort), cancel)),
-            PassesAsync(socket => EchoTest.ConnectAsync(socket, new(responder, DnsPort), cancel))
-        )
-            is [true, _, _]
-                or [_, true, false];
-
-        async Task<bool> PassesAsync(Func<Socket, Task<TestFailure?>> test)
-        {
-            using Socket socket = new(pods.Family, SocketType.Stream, ProtocolType.Tcp);
-            return await test(socket) is null;
-        }
+        using Socket socket = new(pods.Family, SocketType.Stream, ProtocolType.Tcp);
+        return await EchoTest.RunAsync(socket, EchoTest.ResponderIn(pods.ToNetwork()), cancel) is null;
     }
 
     static ulong Capabilities() =>

@@ -81,8 +81,6 @@ sealed class OrunRuntime(NodeAgentOptions options, PodPlaces places, TimeProvide
     {
         var (id, uid) = (container.Id, container.Uid);
         var place = await InSandboxAsync(container, cancel);
-        if (place.Container.Tty && !await ShimOf(id).HasTerminalsAsync(cancel))
-            place = place with { Container = place.Container with { Tty = false } };
         var bundle = PrivateDirectory.Make(places.BundleOf(uid, id));
         await File.WriteAllBytesAsync(
             Path.Combine(bundle, "config.json"),

@@ -89,6 +89,7 @@ sealed partial class ControlPlaneSession(
         silence.Restart(_patience.Silence);
         var promise = fences.BeginSession();
         var node = MachineFacts.Describe(options, promise).ToMessage();
+        // A server of release 0.4 still asks for most of these.
         Hello hello = new() { Node = node, TakesChanges = true, Starts = !_welcomed, KnowsRuntimeClasses = true, IgnoresRepeatedCalls = true };
         hello.KnowsExternalVolumes = true;
         hello.KnowsIsolation = true;

@@ -37,7 +37,6 @@ static class OrchdHost
         (BackgroundPrograms.Lower, BackgroundPrograms.Yield, BackgroundPrograms.PodsWait) = (background.Lower, background.Yield, background.PodsWait);
         using var server = createServer?.Invoke(log, logs);
         if (settings.Agent) NodeAgent.Cri.RuntimeChoice.Claim(AgentOptions(settings)); // here, so that a refusal is one line and exit status 1
-        if (settings.Agent) await NodeAgent.Pods.InheritedFences.LiftAsync(AgentOptions(settings), logs.CreateLogger(typeof(NodeAgentService).FullName!), token);
         var membership = await Membership.PrepareAsync(settings, server, TimeProvider.System, log, token);
         // Every release's reset removes it there. A file beside the credentials would make the edge reload them.
         settings.ClockJournal.Open(Path.Combine(settings.CredentialDirectory, "clock", "journal"));

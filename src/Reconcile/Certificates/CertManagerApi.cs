@@ -28,9 +28,7 @@ public static class CertManagerApi
 
     /// <summary>Never beside the real cert-manager, whatever the switch says: each would replace the other's keys.</summary>
     public static bool IsOn(ClusterState state) =>
-        ControllerSwitches.IsOn(state, Group)
-        && !ControllerSwitches.IsInstalled(state, Group)
-        && ServerFeatures.AllHave(state, ServerFeatures.AccessControl);
+        ControllerSwitches.IsOn(state, Group) && !ControllerSwitches.IsInstalled(state, Group);
 
     /// <summary>Whether a change may affect which certificates are due.</summary>
     public static bool Concerns(Change change) =>
@@ -39,7 +37,7 @@ public static class CertManagerApi
             Certificates or Issuers or ClusterIssuer.KindName or Secret.KindName => true,
             Ingress.KindName or IngressClasses.Kind or Namespace.KindName or ResourceQuota.KindName => true,
             Record.KindName => change.Key == PreviewBudget.Key
-                || change.Key.Name.StartsWith(ServerFeatures.RecordPrefix, StringComparison.Ordinal),
+                || change.Key.Name.StartsWith(ClusterVersion.RecordPrefix, StringComparison.Ordinal),
             _ => ControllerSwitches.Concerns(change),
         };
 

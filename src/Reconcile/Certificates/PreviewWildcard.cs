@@ -54,7 +54,7 @@ sealed record PreviewWildcard(Ingress Owner, string Host, string SecretName)
             || host.Split('.', 2) is not [not "*", var domain]
             || state.Find(new(Secret.KindName, ingress.Namespace, tls.SecretName)) is not null
             || !CertManagerApi.IsOn(state)
-            || !ServerFeatures.AllHave(state, ServerFeatures.PreviewAccess)
+            || !ClusterVersion.IsCurrent(state)
         )
             return null;
         var (name, routes) = ($"*.{domain}", state.In<Ingress>(Ingress.KindName, application).ToList());

@@ -28,8 +28,6 @@ public static class Attachments
         TimeRebase? rebase = null
     )
     {
-        if (!ExternalClaims.IsEnabled(state))
-            return Plan.Nothing;
         var volume = state.Find<PersistentVolume>(PersistentVolume.KindName, "", name);
         var users = volume is null ? [] : UsersOf(state, volume);
         var present = VolumeAttachment.OfVolume(state, name).ToList();

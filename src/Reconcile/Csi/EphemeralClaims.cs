@@ -13,7 +13,7 @@ public static class EphemeralClaims
 
     public static Plan Reconcile(ClusterState state, Pod pod, Ids ids)
     {
-        if (pod.IsBeingDeleted() || pod.IsTerminal() || !ExternalClaims.IsEnabled(state))
+        if (pod.IsBeingDeleted() || pod.IsTerminal())
             return Plan.Nothing;
         List<Operation> creates = [];
         foreach (var volume in pod.Spec.Volumes)

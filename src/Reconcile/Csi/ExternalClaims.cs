@@ -61,8 +61,6 @@ public static class ExternalClaims
 
     static Plan Bind(ClusterState state, PersistentVolumeClaim claim, PersistentVolume volume)
     {
-        if (!IsEnabled(state))
-            return Plan.Nothing;
         if (volume.IsBoundTo(claim) && claim.Status.Phase == ClaimPhase.Bound)
             return RecordUse(state, claim, volume);
         // Without a node: an agent of an earlier release would take a volume named pvc-UID for a directory to create.
@@ -105,7 +103,7 @@ public static class ExternalClaims
     {
         var notes = claim.Metadata.Annotations;
         var isAsked = notes.GetValueOrDefault(ProvisionerAnnotation) == provider.Provisioner;
-        if (!IsEnabled(state) || (isAsked && claim.SelectedNode() == node))
+        if (isAsked && claim.SelectedNode() == node)
             return Plan.Nothing;
         if (
             claim.SelectedNode() is null
@@ -126,9 +124,6 @@ public static class ExternalClaims
         );
         return new Plan([new Update(asked)], $"asks {provider.Provisioner} for a volume");
     }
-
-    /// <summary>A leader of an earlier release would call such a claim lost, and never detach its volume.</summary>
-    internal static bool IsEnabled(ClusterState state) => ServerFeatures.AllHave(state, ServerFeatures.ExternalVolumes);
 
     /// <param name="changes">A null value removes the annotation.</param>
     internal static Resource Annotated(this Resource resource, params (string Name, string? Value)[] changes)

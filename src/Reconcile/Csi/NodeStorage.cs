@@ -29,7 +29,7 @@ public static class NodeStorage
     )
     {
         var stored = state.Find(CsiNode.KeyOf(node.Name));
-        if ((stored is null && drivers.Count == 0) || !ExternalClaims.IsEnabled(state))
+        if (stored is null && drivers.Count == 0)
             yield break;
         var topology = drivers.SelectMany(each => each.Topology).DistinctBy(each => each.Key).ToDictionary();
         if (

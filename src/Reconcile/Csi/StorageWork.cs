@@ -41,7 +41,7 @@ static class StorageWork
                 state
                     .In<PersistentVolumeClaim>(PersistentVolumeClaim.KindName, home.Name)
                     .Select(claim => new Work(Controller.Claims, claim.Namespace, claim.Name)),
-            Record when change.Key.Name.StartsWith(ServerFeatures.RecordPrefix, StringComparison.Ordinal) => WithClaims(
+            Record when change.Key.Name.StartsWith(ClusterVersion.RecordPrefix, StringComparison.Ordinal) => WithClaims(
                 state
             ),
             _ => [],

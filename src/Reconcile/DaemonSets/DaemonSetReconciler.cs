@@ -19,7 +19,7 @@ public static class DaemonSetReconciler
         var pods = state.ControlledBy<Pod>(Pod.KindName, set).ToList();
         var inUse = pods.Select(TemplateRevisions.NameOn).OfType<string>().ToHashSet(StringComparer.Ordinal);
         var revisions = TemplateRevisions.Of(state, set, set.Spec.Template, set.Spec.RevisionHistoryLimit, inUse, ids);
-        if (RevisionRename.Of(set, revisions, pods, ids) is { } rename) return rename;
+        if (RevisionRename.Of(set, revisions, pods) is { } rename) return rename;
         var byNode = pods.ToLookup(pod => NodeOf(pod) ?? "", StringComparer.Ordinal);
         var nodes = state.All<Node>(Node.KindName).Where(node => Fits(set, node, static taint => taint.Effect != TaintEffect.PreferNoSchedule)).ToList();
         var skipped = SkippedNodes.Of(state, set, nodes);

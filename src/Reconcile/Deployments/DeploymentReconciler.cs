@@ -42,7 +42,7 @@ public static class DeploymentReconciler
             {
                 Metadata = set.Metadata with
                 {
-                    Labels = Labels(set, set == revisions.Newest ? content.HashForOlderServers() : null),
+                    Labels = Labels(set),
                     Annotations = content.WithDigest(set, Notes(state, deployment, revisions, set, trial, observed.IsComplete, now)),
                 },
                 Spec = set.Spec with { Replicas = replicas, MinReadySeconds = deployment.Spec.MinReadySeconds },
@@ -89,9 +89,9 @@ public static class DeploymentReconciler
     static bool Runs(ClusterState state, ReplicaSet set) => state.ControlledBy<Pod>(Pod.KindName, set)
         .Any(pod => NodeFailurePolicy.BlocksRecreate(state, pod));
 
-    // Older servers find the wanted ReplicaSet by this label; its selector and its pods keep the original hash.
-    static IReadOnlyDictionary<string, string> Labels(ReplicaSet set, string? hashForOlderServers) =>
-        (hashForOlderServers ?? TemplateHash.On(set)) is { } hash ? TemplateHash.With(set.Metadata.Labels, hash) : set.Metadata.Labels;
+    // An upgrade of release 0.1 may have left another hash in it.
+    static IReadOnlyDictionary<string, string> Labels(ReplicaSet set) =>
+        TemplateHash.On(set) is { } hash ? TemplateHash.With(set.Metadata.Labels, hash) : set.Metadata.Labels;
 
     static Dictionary<string, string> Numbered(Deployment deployment, long number) =>
         new(deployment.Metadata.Annotations) { [RolloutAnnotations.Revision] = number.ToString(CultureInfo.InvariantCulture) };

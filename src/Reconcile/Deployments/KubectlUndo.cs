@@ -21,10 +21,7 @@ static class KubectlUndo
             deployment.FollowsKubernetes() && template.Metadata.Annotations.ContainsKey(RolloutAnnotations.Content);
         if (!isMarked && !annotations.Keys.Any(UpstreamReplicaSets.IsProgress))
             return null;
-        if (
-            deployment.Metadata.DeletionTimestamp is not null
-            || !ServerFeatures.AllHave(state, ServerFeatures.KubernetesApi)
-        )
+        if (deployment.Metadata.DeletionTimestamp is not null)
             return null;
 
         var cleaned = deployment with

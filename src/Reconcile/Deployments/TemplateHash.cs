@@ -21,7 +21,7 @@ static class TemplateHash
         AddedSettings.Of(spec),
     ]));
 
-    /// <summary>The hash that a ReplicaSet was made with. Its own label may differ while the cluster has older servers.</summary>
+    /// <summary>The hash that a ReplicaSet was made with. Its own label may differ.</summary>
     public static string? On(ReplicaSet set) => set.Spec.Template.Metadata.Labels.GetValueOrDefault(Label);
 
     /// <summary>The template with the hash among its labels.</summary>

@@ -25,8 +25,6 @@ static class UpstreamReplicaSets
     /// <param name="isNewest">Whether the set is the revision that the Deployment asks for.</param>
     public static ReplicaSet Present(ClusterState state, Deployment deployment, ReplicaSet set, bool isNewest)
     {
-        if (!ServerFeatures.AllHave(state, ServerFeatures.KubernetesApi))
-            return set;
         var annotations = new Dictionary<string, string>(set.Metadata.Annotations);
         if (isNewest)
         {

@@ -15,10 +15,7 @@ static class BudgetReconciler
 
     public static Plan Reconcile(ClusterState state, string @namespace, string name, DateTimeOffset now)
     {
-        if (
-            !ServerFeatures.AllHave(state, ServerFeatures.KubernetesApi)
-            || state.Find<PodDisruptionBudget>(PodDisruptionBudget.KindName, @namespace, name) is not { } budget
-        )
+        if (state.Find<PodDisruptionBudget>(PodDisruptionBudget.KindName, @namespace, name) is not { } budget)
             return Plan.Nothing;
         var disrupted = (budget.Status.DisruptedPods ?? new Dictionary<string, DateTimeOffset>())
             .Where(each => now - each.Value < DisruptionTimeout && each.Value - now < DisruptionTimeout)

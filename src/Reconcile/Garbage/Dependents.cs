@@ -39,7 +39,7 @@ public sealed record Dependents(string OwnerUid) : GarbageTask
         var because = waiting is null
             ? $"{dependent.Key}: its owner {references[0].Name} is gone"
             : $"{dependent.Key}: its owner {waiting.Name} is being deleted";
-        if (dependent.Key.Kind == Crds.StorageName && ServerFeatures.AllHave(state, ServerFeatures.AccessControl))
+        if (dependent.Key.Kind == Crds.StorageName)
             return new([new Update(Crds.WithCleanupFinalizer(dependent)), delete], because);
         if (waiting is not null && dependent.Metadata.Uid is { } uid && state.OwnedBy(uid).Any())
             return new([new Update(InForeground(dependent, state.OwnedBy(uid))), delete], because);

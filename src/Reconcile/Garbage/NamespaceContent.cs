@@ -36,7 +36,7 @@ public sealed record NamespaceContent(string Name) : GarbageTask
             due.Where(each => each.Metadata.DeletionTimestamp is null).Select(each => Deleting(each, because)),
             now
         );
-        if (plan.IsEmpty && home is not null && ServerFeatures.AllHave(state, ServerFeatures.KubernetesApi))
+        if (plan.IsEmpty && home is not null)
             plan = Report(home, [.. content], now);
         return hasPods ? plan with { NextCheck = plan.NextCheck ?? now + NodeCheck } : plan;
     }

@@ -38,8 +38,8 @@ public static class EvictionBrake
 
         // A leader of several servers has a quorum, and so knows that it is not alone.
         if (
-            state.Records(ServerFeatures.RecordPrefix).ToList() is [var only]
-            && heard.TrueForAll(node => ServerFeatures.RecordPrefix + node.Name == only.Name)
+            state.Records(ClusterVersion.RecordPrefix).ToList() is [var only]
+            && heard.TrueForAll(node => ClusterVersion.RecordPrefix + node.Name == only.Name)
         )
             return "the only server hears no other machine, and may itself be cut off";
         return

@@ -15,7 +15,7 @@ public sealed record VirtualIp(string Address, string Api, bool HasIngress)
     /// <summary>One for each server that has one.</summary>
     /// <remarks>A copy has none: the address would lead its users to the original.</remarks>
     public static IEnumerable<VirtualIp> All(ClusterState state) =>
-        from record in state.Records(ServerFeatures.RecordPrefix)
+        from record in state.Records(ClusterVersion.RecordPrefix)
         let vip = JsonNode.Parse(record.Data)?[Field]
         where vip is not null
         where !state.IsCopy()

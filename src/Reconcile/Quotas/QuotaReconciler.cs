@@ -15,8 +15,7 @@ namespace Orchestrator.Reconcile.Quotas;
 static class QuotaReconciler
 {
     public static Plan Reconcile(ClusterState state, string @namespace, string name) =>
-        ServerFeatures.AllHave(state, ServerFeatures.KubernetesApi)
-        && state.Find<ResourceQuota>(ResourceQuota.KindName, @namespace, name) is { } quota
+        state.Find<ResourceQuota>(ResourceQuota.KindName, @namespace, name) is { } quota
         && QuotaLedger.StatusOf(state, quota) is var status
         && !ModelJson.Same(status, quota.Status)
             ? new Plan([new UpdateStatus(quota with { Status = status })])

@@ -53,7 +53,7 @@ static class PinnedImages
         // A pod reports the manifest of its node's architecture, which other nodes could not run.
         if (
             shared.Count == 0
-            || !ServerFeatures.AllHave(state, ServerFeatures.Ownership)
+            || !ClusterVersion.IsCurrent(state)
             || Architectures.Of(state.All<Node>(Node.KindName)) is [_, _, ..]
         )
             return null;

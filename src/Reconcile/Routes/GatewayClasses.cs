@@ -12,8 +12,7 @@ public static class GatewayClasses
 
     /// <summary>Whether the built-in class should exist. An old CRD may lack its version.</summary>
     internal static bool IsWanted(ClusterState state) =>
-        ServerFeatures.AllHave(state, ServerFeatures.AccessControl)
-        && ControllerSwitches.IsOn(state, ControllerSwitches.GatewayApi)
+        ControllerSwitches.IsOn(state, ControllerSwitches.GatewayApi)
         && (
             state.Find(Crds.KeyOf($"gatewayclasses.{ControllerSwitches.GatewayApi}")) is not Unstructured crd
             || (

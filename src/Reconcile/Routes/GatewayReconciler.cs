@@ -107,7 +107,7 @@ public static class GatewayReconciler
     {
         Type = type, Status = holds ? ConditionStatus.True : ConditionStatus.False, Reason = reason, Message = StatusMessages.Shorten(message), LastTransitionTime = now,
         // Rollout tools take a condition without it for an outdated one.
-        OtherFields = subject.Metadata.Generation is { } generation && ServerFeatures.AllHave(state, ServerFeatures.KubernetesApi)
+        OtherFields = subject.Metadata.Generation is { } generation
             ? JsonFields.Build(json => json.WriteNumber("observedGeneration", generation)) : null,
     };
 }

@@ -80,8 +80,6 @@ static class ListenerStatus
         DateTimeOffset now
     )
     {
-        if (!ServerFeatures.AllHave(state, ServerFeatures.KubernetesApi))
-            return status;
         var before = gateway.Status.ExtensionItems(Field).ToLookup(each => each.Text("name"));
         JsonArray listeners = [.. gateway.Spec.Listeners.Take(MaxListeners).Select(Entry)];
         return status with { OtherFields = new() { [Field] = JsonElement.Parse(listeners.ToJsonString()) } };

@@ -48,8 +48,6 @@ public static class EndpointsReconciler
         Ids ids
     )
     {
-        if (!ServerFeatures.AllHave(state, ServerFeatures.KubernetesApi))
-            return Plan.Nothing;
         var stored = Find(state, service);
         if (groups is null)
             return stored is not null && IsOurs(stored, service)

@@ -21,9 +21,7 @@ public static class ServiceNumbers
         var spec = ServiceAddresses.Given(state.Claims, wanted, stored is { Spec.Type: not ServiceType.ExternalName } ? stored.Spec : null, ipv6, problems);
         if (spec.IsOnNodes)
             spec = spec with { Ports = Ports(state.Claims, HealthCheckPorts.Taken(state, wanted), wanted.Key, spec, stored, problems) };
-        // A server of an earlier release could not store the port.
-        if (ServerFeatures.AllHave(state, ServerFeatures.KubernetesApi))
-            spec = HealthCheckPorts.Given(state, wanted with { Spec = spec }, stored, problems);
+        spec = HealthCheckPorts.Given(state, wanted with { Spec = spec }, stored, problems);
         return (wanted with { Spec = spec }, problems);
     }
 

@@ -19,7 +19,7 @@ public static class StatefulSetReconciler
         var pods = state.ControlledBy<Pod>(Pod.KindName, set).ToDictionary(pod => pod.Name, StringComparer.Ordinal);
         var inUse = pods.Values.Select(TemplateRevisions.NameOn).Append(set.Status.CurrentRevision).OfType<string>().ToHashSet(StringComparer.Ordinal);
         var revisions = TemplateRevisions.Of(state, set, set.Spec.Template, set.Spec.RevisionHistoryLimit, inUse, ids);
-        if (RevisionRename.Of(set, revisions, pods.Values, ids) is { } rename) return rename;
+        if (RevisionRename.Of(set, revisions, pods.Values) is { } rename) return rename;
         var claims = new SetClaims(state, set);
         var step = new Step(state, set, pods, claims, revisions, now, ids);
         step.Decide();

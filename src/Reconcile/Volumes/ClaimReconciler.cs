@@ -35,7 +35,7 @@ public static class ClaimReconciler
         if (!VolumeChoice.CanBeProvisioned(state, claim)) return Plan.Nothing;
         var volume = VolumeOf(state, claim, node);
         // A pod may bypass the scheduler, and a StatefulSet's claim passes no admission.
-        if (volume.IsReplicated() && (ReplicaSupport.Of(state, node).Problem is not null || !ServerFeatures.AllHave(state, ServerFeatures.VolumeReplication))) return Plan.Nothing;
+        if (volume.IsReplicated() && ReplicaSupport.Of(state, node).Problem is not null) return Plan.Nothing;
         if (claim.Metadata.Controller()?.Kind == Pod.KindName) volume = volume.WithAnnotation(VolumeAnnotations.Ephemeral, "true");
         return state.Find(volume.Key) is null ? Bind(state, claim, volume) : Plan.Nothing;
 

@@ -46,7 +46,7 @@ sealed record MeshState(
 
     /// <summary>Whether a machine that joins from this address turns encryption on.</summary>
     public static bool IsExposedBy(ClusterState state, string address) =>
-        ServerFeatures.AllHave(state, ServerFeatures.Ownership)
+        ClusterVersion.IsCurrent(state)
         && Of(state) is { Mode: EncryptionMode.Unspecified, Servers: var servers }
         && servers.All(server => server.PodEncryption is null)
         && servers

@@ -13,15 +13,15 @@ namespace Orchestrator.ServerCore.Peering;
 /// <param name="Api">Its API, as a URI.</param>
 sealed record ServerInfo(string Name, string Raft, string Api, string Version)
 {
-    const string Prefix = ServerFeatures.RecordPrefix;
+    const string Prefix = ClusterVersion.RecordPrefix;
 
     /// <summary>The id of the words that it can read; null for a release that does not say so.</summary>
     public string? Words { get; init; }
 
-    /// <summary>Its <see cref="ServerFeatures"/>; null for a release that lists none.</summary>
-    [JsonPropertyName(ServerFeatures.Field)]
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public IReadOnlyList<string>? Features { get; init; }
+    /// <summary>Only a server of release 0.4 reads these. It would turn off each that a peer does not list, RBAC among them.</summary>
+    public IReadOnlyList<string> Features { get; } =
+        ("config-digests kubernetes-api access-control secret-encryption image-registry external-volumes volume-operations restore-across-namespaces volume-inventory cluster-backups "
+        + "alerts pod-encryption discord-alerts network-members slow-heartbeats cluster-copies volume-replication deploy mutating-policies").Split(' ');
 
     [JsonPropertyName(VirtualIp.Field)]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

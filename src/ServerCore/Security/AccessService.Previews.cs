@@ -41,7 +41,7 @@ sealed partial class AccessService
                 var kept = request.KeepTtl && found is not null ? PreviewNames.LifeOf(found)?.Ttl : null;
                 reply.Existed = found is not null;
                 reply.TtlSeconds = (long?)kept?.TotalSeconds ?? request.TtlSeconds;
-                reply.EnforcesIsolation = ServerFeatures.AllHave(draft.State, ServerFeatures.Ownership);
+                reply.EnforcesIsolation = ClusterVersion.IsCurrent(draft.State);
                 foreach (
                     var operation in request.Delete
                         ? preview.Delete(draft.State)

@@ -96,14 +96,6 @@ sealed partial class AccessService
     Task<WriteOutcome> WriteUserAsync(ServerCallContext context, Func<Draft, UserRecord> decide) =>
         pipeline.WriteAsync(new WriteRequest(context.User(), Origin.Orch, draft =>
             {
-                // An earlier release takes every user's certificate for an administrator's, and knows no revocation.
-                if (!ServerFeatures.AllHave(draft.State, ServerFeatures.AccessControl))
-                    throw new RpcException(
-                        new Status(
-                            StatusCode.FailedPrecondition,
-                            "users can be managed once all servers are upgraded; see `orch cluster status`"
-                        )
-                    );
                 var user = decide(draft);
                 draft.Caller.Audit?.Annotate("orchestrator/user", user.Name);
                 draft.Steps.Add(new WriteStep(draft.Steps.Count, null) { Before = [user.Put(draft.State)] });

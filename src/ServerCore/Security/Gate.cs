@@ -58,6 +58,15 @@ public sealed partial class Gate(CredentialFiles credentials, ILoggerFactory log
         return null;
     }
 
+    /// <summary>Why a server can't be a peer, if it runs the version of its record; null if it can.</summary>
+    public string? RefuseIfTooOld(Identity server, string door)
+    {
+        var recorded = _store is null ? null : Peering.ServerInfo.All(_store.Current).FirstOrDefault(each => each.Name == server.Name);
+        var why = Model.Meta.ClusterVersion.Refusal($"server {server.Name}", recorded?.Version);
+        if (why is not null) Tell(door, server.ToString(), why);
+        return why;
+    }
+
     /// <summary>Once a minute for each: who tries does so several times a second.</summary>
     void Tell(string door, string who, string why)
     {

@@ -31,7 +31,7 @@ sealed class UserHomeMigration(ClusterStore store, RequestPipeline pipeline, Tim
 
     internal static IEnumerable<Operation> Plan(ClusterState state)
     {
-        if (!ServerFeatures.AllHave(state, ServerFeatures.Ownership))
+        if (!ClusterVersion.IsCurrent(state))
             yield break;
         foreach (var user in UserRecord.All(state).Where(each => each is { Home: null, Expires: not null }))
         {

@@ -6,7 +6,7 @@ namespace Orchestrator.Store.Raft;
 
 /// <summary>
 /// DotNext's heartbeat period can't be changed, so a leader that needs a shorter one starts the rounds from here: one
-/// that started alone, with the longest period that DotNext accepts, and one with followers of release 0.3.
+/// that started alone, with the longest period that DotNext accepts.
 /// </summary>
 public sealed partial class RaftStateLog
 {
@@ -21,7 +21,7 @@ public sealed partial class RaftStateLog
 
     static double HeartbeatShare(StoreOptions options) => options.Timing.RaftHeartbeat / options.Timing.ElectionTimeout;
 
-    async Task SendHeartbeatsAsync(IReplicatedState state, CancellationToken closing)
+    async Task SendHeartbeatsAsync(CancellationToken closing)
     {
         if (_cluster.Members.Count == 1)
             await _growing.Task.WaitAsync(closing);
@@ -37,10 +37,7 @@ public sealed partial class RaftStateLog
             for (var round = 0; changed != known && round < FirstRounds; round++)
                 await StartRoundAsync(closing);
             known = changed;
-            var period =
-                _options.NeedsFastHeartbeats(state) ? ClusterTiming.Fastest.RaftHeartbeat
-                : _startedAlone ? _options.ElectionTimeoutLower * HeartbeatShare(_options)
-                : (TimeSpan?)null;
+            var period = _startedAlone ? _options.ElectionTimeoutLower * HeartbeatShare(_options) : (TimeSpan?)null;
             await await Task.WhenAny(
                 changed,
                 Task.Delay(period ?? ClusterTiming.Stall, _options.HeartbeatClock, closing)

@@ -136,7 +136,7 @@ public sealed partial class RaftStateLog : IStateLog
             await log.WaitForAppliedAsync(log._log.Committed, token); // first: it may change who the members are
             await log._cluster.StartAsync(token);
             log._watching = log.WatchForFailureAsync();
-            log._heartbeats = log.SendHeartbeatsAsync(state, log._closing.Token);
+            log._heartbeats = log.SendHeartbeatsAsync(log._closing.Token);
             log._pings = log.PingAsync(log._closing.Token);
             return log;
         }

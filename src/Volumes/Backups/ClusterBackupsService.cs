@@ -29,8 +29,10 @@ sealed class ClusterBackupsService(
             if (ScheduleRules.Problems(request, clock.GetUtcNow()).ToList() is [_, ..] problems)
                 throw RpcErrors.Invalid(string.Join("; ", problems));
             var state = Writable(await store.ReadAsync(context.CancellationToken));
-            if (!ServerFeatures.AllHave(state, ServerFeatures.ClusterBackups) || store.ActiveKeyId is null)
-                throw Rejected("scheduled cluster backups need all servers to be upgraded");
+            if (store.ActiveKeyId is null)
+                throw Rejected(
+                    "scheduled cluster backups need the encryption of Secrets, which starts once all servers run"
+                );
             if (state.Find(new(BackupLocation.KindName, "", BackupSettings.Location)) is not null)
                 throw Rejected(
                     $"cluster backups need the name of the BackupLocation {BackupSettings.Location}; create that under another name"
@@ -117,8 +119,6 @@ sealed class ClusterBackupsService(
         ServeAsync(async () =>
         {
             var state = await store.ReadAsync(context.CancellationToken);
-            if (!ServerFeatures.AllHave(state, ServerFeatures.ClusterCopies))
-                throw Rejected("restoring a bind mount needs all servers to be upgraded");
             var matches = SavedMount
                 .All(state)
                 .FindAll(each =>
@@ -175,12 +175,7 @@ sealed class ClusterBackupsService(
     public static ClusterBackupStatus StatusOf(ClusterState state, DateTimeOffset now, bool isAdministrator)
     {
         if (BackupSettings.Of(state) is not { } settings)
-            return new()
-            {
-                Revision = state.Revision,
-                IsCopy = state.IsCopy(),
-                Problems = { CopyProblems(state) },
-            };
+            return new() { Revision = state.Revision, IsCopy = state.IsCopy() };
         var (progress, recovery) = (BackupProgress.Of(state, settings), Recovery.Of(state));
         var mounts = SavedMount.All(state);
         var activity = recovery?.Activity
@@ -192,7 +187,6 @@ sealed class ClusterBackupsService(
             ?? (settings.Requested > progress.Served ? "starting a backup" : "");
         List<string> problems =
         [
-            .. CopyProblems(state),
             .. recovery?.Problems ?? [],
             .. mounts.Select(each => each.Problem(state)).OfType<string>(),
             .. settings.Suspended && settings.Requested == 0 ? [] : progress.Problems(settings, now),
@@ -225,11 +219,6 @@ sealed class ClusterBackupsService(
             },
         };
     }
-
-    static string[] CopyProblems(ClusterState state) =>
-        state.IsCopy() && !ServerFeatures.AllHave(state, ServerFeatures.ClusterCopies)
-            ? ["a server of an earlier release does not know that this cluster is a copy; upgrade or remove it"]
-            : [];
 
     static ClusterState Writable(ClusterState state) =>
         state.IsCopy() ? throw Rejected($"no backup is written: {ClusterCopy.Reason}") : state;

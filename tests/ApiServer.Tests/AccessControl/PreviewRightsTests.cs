@@ -49,11 +49,7 @@ public sealed class PreviewRightsTests
     public async Task The_role_and_maintenance_mode_wait_for_an_older_server()
     {
         await using var server = await TestApiServer.StartAsync();
-        await server.WriteAsync(
-            new Create(
-                Server(ServerFeatures.Own.Except([ServerFeatures.PreviewAccess, ServerFeatures.MaintenanceMode]))
-            )
-        );
+        await server.WriteAsync(new Create(Server(ClusterVersion.Previous)));
         server.Lead(typeof(DefaultPolicy));
         await Eventually.HoldsAsync(
             () => server.Store.Current.Find(Role with { Name = "orchestrator:image-pusher" }) is not null,
@@ -63,7 +59,7 @@ public sealed class PreviewRightsTests
         Assert.Null(server.Store.Current.Find(Role));
         Assert.Contains("once all servers are upgraded", (await MaintainAsync()).Body.At("message"));
 
-        await server.WriteAsync(new Update(Server(ServerFeatures.Own)));
+        await server.WriteAsync(new Update(Server(ClusterVersion.Own)));
         await Eventually.HoldsAsync(() => server.Store.Current.Find(Role) is not null, "the role");
         Assert.Equal(201, (await MaintainAsync()).Code);
 
@@ -78,13 +74,10 @@ public sealed class PreviewRightsTests
             );
     }
 
-    static Model.Meta.Record Server(IEnumerable<string> features) =>
+    static Model.Meta.Record Server(Version release) =>
         new()
         {
-            Metadata = new() { Name = $"{ServerFeatures.RecordPrefix}old" },
-            Data = new JsonObject
-            {
-                [ServerFeatures.Field] = new JsonArray([.. features.Select(each => JsonValue.Create(each))]),
-            }.ToJsonString(),
+            Metadata = new() { Name = $"{ClusterVersion.RecordPrefix}old" },
+            Data = new JsonObject { ["Version"] = $"{release}.0" }.ToJsonString(),
         };
 }

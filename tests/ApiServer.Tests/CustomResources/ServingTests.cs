@@ -201,27 +201,6 @@ public sealed class ServingTests
         Assert.Contains(expected, response.Body.At("message"));
     }
 
-    [Fact]
-    public async Task No_kind_is_added_until_all_servers_are_upgraded()
-    {
-        await using var server = await TestApiServer.StartAsync();
-        var earlier = new Model.Meta.Record
-        {
-            Metadata = new() { Name = $"{ServerFeatures.RecordPrefix}old" },
-            Data = ToJson($"{{{ServerFeatures.Field}: [{ServerFeatures.KubernetesApi}]}}"),
-        };
-        await server.WriteAsync(new Create(earlier));
-
-        Assert.Contains(
-            "upgraded",
-            Assert.Single((await server.Api.SendAsync("POST", CrdPath, Crd(Group, Version("v1")))).Warnings)
-        );
-        Assert.Equal(404, (await server.Api.SendAsync("GET", Widgets)).Code);
-
-        await server.WriteAsync(new Delete(earlier.Key));
-        Assert.Equal(200, (await server.Api.SendAsync("GET", Widgets)).Code);
-    }
-
     [CondaTheory("kubectl")]
     [InlineData("plaintext")]
     [InlineData("plaintext-openapiv2")]

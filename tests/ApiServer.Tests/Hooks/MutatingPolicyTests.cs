@@ -223,34 +223,6 @@ public sealed class MutatingPolicyTests(ReferenceServer reference)
         Assert.Contains(message, response.Body.At("message"), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task A_server_that_would_skip_them_blocks_them_and_causes_a_warning_for_newer_fields()
-    {
-        await using var server = await TestApiServer.StartAsync();
-        var features = new JsonArray([
-            .. ServerFeatures.Own.Except([ServerFeatures.MutatingPolicies]).Select(each => JsonValue.Create(each)),
-        ]);
-        await server.WriteAsync(
-            new Create(
-                new Model.Meta.Record
-                {
-                    Metadata = new() { Name = $"{ServerFeatures.RecordPrefix}old" },
-                    Data = new JsonObject { [ServerFeatures.Field] = features }.ToJsonString(),
-                }
-            )
-        );
-
-        var binding = await server.Api.SendAsync(
-            "POST",
-            $"{Root}/{MutatingBindings}",
-            Json("{'metadata':{'name':'p'},'spec':{'policyName':'p'}}")
-        );
-        var pod = await server.Api.SendAsync("POST", Samples.Pods, Samples.Pod("a", Json(",'hostnameOverride':'b'")));
-
-        Assert.Contains("once all servers are upgraded", binding.Body.At("message"), StringComparison.Ordinal);
-        Assert.Contains("hostnameOverride", Assert.Single(pod.Warnings), StringComparison.Ordinal);
-    }
-
     static string Labelled(string json, string label)
     {
         var parsed = JsonNode.Parse(json)!;

@@ -18,29 +18,6 @@ public sealed class DashboardHistoryTests
 {
     const long Hour = 3_600_000;
 
-    [Theory]
-    [InlineData("metrics")]
-    [InlineData("summary")]
-    [InlineData("incidents")]
-    [InlineData("searchLogs")]
-    public async Task An_older_server_is_reported_as_having_no_history(string method)
-    {
-        await using var server = await StartAsync<OlderServer>();
-        await using var dashboard = await TestDashboard.StartAsync(server.Urls.Single());
-
-        var response = await dashboard.CallAsync(
-            method,
-            new
-            {
-                last = Hour,
-                of = "routes",
-                tail = 10,
-            }
-        );
-
-        Assert.Equal("noHistory", (string?)response["error"]?["code"]);
-    }
-
     [Fact]
     public async Task A_log_search_names_a_silent_node_and_bounds_a_line_that_is_not_UTF8()
     {

@@ -43,6 +43,14 @@ public sealed class RollingTests
     }
 
     [Fact]
+    public async Task An_upgrade_that_skips_a_release_is_rejected()
+    {
+        Workstation work = new();
+        await work.UpAsync("0.3.0");
+        await work.RejectsAsync("s1 runs 0.3.0.*Upgrade all machines to 0.4 first", () => work.UpgradeAsync("2"));
+    }
+
+    [Fact]
     public async Task An_upgrade_stops_when_a_pod_restarts()
     {
         var (work, pod) = (await Workstation.WithClusterAsync(), PodOf("web"));

@@ -79,23 +79,6 @@ public sealed partial class AlertDeliveryTests
     }
 
     [Fact]
-    public async Task Discord_is_rejected_while_a_server_lacks_its_format()
-    {
-        AlertRequests.RequireSupport(_store.Current, AlertFormats.Discord);
-        await WriteAsync(
-            new Create(
-                new ServerCore.Peering.ServerInfo("old", "", "", "0.3.0")
-                {
-                    Features = [ServerFeatures.Alerts],
-                }.ToRecord()
-            )
-        );
-
-        AlertRequests.RequireSupport(_store.Current, AlertFormats.Slack);
-        Assert.Throws<RpcException>(() => AlertRequests.RequireSupport(_store.Current, AlertFormats.Discord));
-    }
-
-    [Fact]
     public async Task A_server_is_cut_off_if_it_reaches_neither_a_peer_nor_a_receiver()
     {
         using Socket closed = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);

@@ -223,14 +223,6 @@ public sealed partial class AlertDeliveryTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_receiver_is_rejected_while_a_server_is_older()
-    {
-        await WriteAsync(new Create(new ServerCore.Peering.ServerInfo("old", "", "", "0.2.0").ToRecord()));
-
-        Assert.Contains("upgraded", (await Assert.ThrowsAsync<RpcException>(() => AddAsync("json"))).Message);
-    }
-
-    [Fact]
     public async Task A_restored_Service_is_a_problem_while_its_pods_start_and_a_new_one_is_not()
     {
         var service = ServiceOf("web");

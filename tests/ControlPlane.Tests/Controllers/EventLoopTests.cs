@@ -64,25 +64,6 @@ public sealed class EventLoopTests : IAsyncLifetime, IDisposable
         Assert.Equal(1001, Events.Count);
     }
 
-    [Fact]
-    public async Task None_is_written_until_the_last_server_is_upgraded()
-    {
-        var server = new Model.Meta.Record
-        {
-            Metadata = new ObjectMeta { Name = "server-old" },
-            Data = "{}",
-        };
-        await WriteAsync(new Create(server), Join("early"));
-        var end = _clock.GetUtcNow().AddSeconds(10);
-        await AdvanceUntilAsync(TimeSpan.FromSeconds(1), () => _clock.GetUtcNow() > end);
-        Assert.Empty(Events);
-
-        await WriteAsync(new Update(server with { Data = """{"Features":["kubernetes-api"]}""" }), Join("late"));
-        await AdvanceUntilAsync(TimeSpan.FromSeconds(1), () =>
-            Events.Exists(each => each.Name.StartsWith("late.", StringComparison.Ordinal))
-        );
-    }
-
     static Create Join(string node) =>
         new(
             new Node

@@ -89,10 +89,7 @@ public sealed class CopyIsolationTests
         );
         var messages = Channel.CreateUnbounded<ServerMessage>();
         PodTokens tokens = new(new(store, new TestTrust(), TimeProvider.System), TimeProvider.System);
-        using PodFeed feed = new(store, tokens, "n1", takesChanges: true, messages.Writer, TimeProvider.System)
-        {
-            KnowsIsolation = knows,
-        };
+        using PodFeed feed = new(store, tokens, "n1", messages.Writer, TimeProvider.System) { KnowsIsolation = knows };
 
         await feed.TellUpToAsync(store.Current.Revision, default);
 

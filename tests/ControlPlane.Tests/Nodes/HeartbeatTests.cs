@@ -44,12 +44,31 @@ public sealed class HeartbeatTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task An_agent_that_is_two_releases_behind_is_refused_with_the_way_to_upgrade()
+    {
+        Node old = new()
+        {
+            Metadata = new() { Name = "n2" },
+            Status = new() { NodeInfo = new() { AgentVersion = "0.3.0+c348c402" } },
+        };
+        var sent = Channel.CreateUnbounded<AgentMessage>();
+        await sent.Writer.WriteAsync(new() { Hello = new() { Node = old.ToMessage() } });
+
+        var refusal = await Assert.ThrowsAsync<RpcException>(() =>
+            NewSession().RunAsync(new(Purpose.Agent, old.Name, ""), new Reader(sent.Reader), _received, _stop.Token)
+        );
+
+        Assert.Contains("Upgrade all machines to 0.4 first", refusal.Status.Detail, StringComparison.Ordinal);
+        Assert.Null(_store.Current.Find(old.Key));
+    }
+
+    [Fact]
     public async Task The_whole_fence_is_granted_only_when_no_server_of_the_last_release_is_left()
     {
         ServerInfo other = new("s2", "127.0.0.2:1", "https://127.0.0.2:2", "0.4.0");
         await WriteAsync(new Create(other.ToRecord()));
         Assert.Equal(5, await GrantedAsync());
-        await WriteAsync((other with { Features = ServerFeatures.Own }).Put(_store.Current)!); // it has changed
+        await WriteAsync((other with { Version = "0.5.0" }).Put(_store.Current)!); // it has changed
         Assert.Equal(27, await GrantedAsync());
 
         async Task<double> GrantedAsync()
@@ -105,30 +124,10 @@ public sealed class HeartbeatTests : IAsyncLifetime, IDisposable
 
     public async Task InitializeAsync()
     {
-        var clock = TimeProvider.System;
         _store = await ScriptedLog.OpenStoreAsync(opened: log => _log = log);
-        ControlPlaneOptions options = new("s1", new Uri("https://127.0.0.1:2")) { NodeLease = TimeSpan.FromHours(1) }; // the longest wait for a grain
-        NodeLeases leases = new(_store, options, _time);
-        NodeSessions sessions = new(leases, _grain, new(_store, _quorumClock), _store, null!, options); // no peer is asked
-        TestTrust trust = new();
-        AgentSession session = new(
-            _store,
-            sessions,
-            new(sessions, null!, options, clock), // no call is forwarded to a peer
-            new(_store, options, clock),
-            new(_store, options, clock),
-            new(new(_store, trust, clock), clock),
-            options,
-            clock,
-            NullLogger<AgentSession>.Instance
-        )
-        {
-            Watermarks = new(trust.Seal, trust.Open, NullLogger.Instance),
-        };
-
         Send(new() { Hello = new() { Node = Described.ToMessage() } });
         Identity agent = new(Purpose.Agent, Described.Name, "");
-        _session = session.RunAsync(agent, new Reader(_sent.Reader), _received, _stop.Token);
+        _session = NewSession().RunAsync(agent, new Reader(_sent.Reader), _received, _stop.Token);
         await ReceiveUntilAsync(message => message.Welcome is not null);
     }
 
@@ -143,6 +142,29 @@ public sealed class HeartbeatTests : IAsyncLifetime, IDisposable
     {
         _stop.Dispose();
         _time.Dispose();
+    }
+
+    AgentSession NewSession()
+    {
+        var clock = TimeProvider.System;
+        ControlPlaneOptions options = new("s1", new Uri("https://127.0.0.1:2")) { NodeLease = TimeSpan.FromHours(1) }; // the longest wait for a grain
+        NodeLeases leases = new(_store, options, _time);
+        NodeSessions sessions = new(leases, _grain, new(_store, _quorumClock), _store, null!, options); // no peer is asked
+        TestTrust trust = new();
+        return new(
+            _store,
+            sessions,
+            new(sessions, null!, options, clock), // no call is forwarded to a peer
+            new(_store, options, clock),
+            new(_store, options, clock),
+            new(new(_store, trust, clock), clock),
+            options,
+            clock,
+            NullLogger<AgentSession>.Instance
+        )
+        {
+            Watermarks = new(trust.Seal, trust.Open, NullLogger.Instance),
+        };
     }
 
     async Task<bool> IsAcknowledgedAsync()

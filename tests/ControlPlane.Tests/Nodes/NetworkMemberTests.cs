@@ -56,11 +56,9 @@ public sealed class NetworkMemberTests
     }
 
     [Fact]
-    public void Nothing_is_stored_for_a_bad_address_or_beside_an_older_server()
+    public void Nothing_is_stored_for_a_bad_address()
     {
         Assert.All(["", "127.0.0.1", "224.0.0.1", "fd00::1"], each => Assert.NotNull(Report("edge", address: each)));
-        Apply(new ServerInfo("old", "", "", "").Put(_state));
-        Assert.Equal("upgrade all servers", Report("edge"));
         Assert.Null(_state.Find(NetworkMember.RecordKey));
     }
 
@@ -70,9 +68,7 @@ public sealed class NetworkMemberTests
     [InlineData(NetworkMemberMode.Unmanaged, false)]
     public void Encryption_waits_for_a_member_that_it_would_cut_off(NetworkMemberMode mode, bool begins)
     {
-        Apply(
-            new ServerInfo("s1", "", "", "") { PodEncryption = "wireguard", Features = ServerFeatures.Own }.Put(_state)
-        );
+        Apply(new ServerInfo("s1", "", "", "") { PodEncryption = "wireguard" }.Put(_state));
         Report("edge", mode);
         Assert.Equal(begins, EncryptionSwitch.Decide(_state, "wireguard") is not null);
     }

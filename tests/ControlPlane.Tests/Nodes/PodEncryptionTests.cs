@@ -28,11 +28,10 @@ public sealed class PodEncryptionTests
                 Spec = new() { Containers = [] },
             }
         );
-        Assert.Equal(EncryptionMode.Unspecified, Start("s2", null, isOld: true));
+        Assert.Equal(EncryptionMode.Unspecified, Start("s2", null));
         Assert.Null(Problem());
         Report("a", new() { Key = Key(1), Ready = true });
         Assert.Equal(EncryptionMode.Preparing, Start("s1", "wireguard"));
-        Assert.Equal("pod traffic is not encrypted yet: upgrade all servers", Problem());
         Assert.Equal(EncryptionMode.Preparing, Start("s2", "wireguard"));
         Assert.Equal("pod traffic is not encrypted yet: waiting for the WireGuard tunnels of b", Problem());
         Assert.EndsWith(
@@ -168,15 +167,9 @@ public sealed class PodEncryptionTests
         Assert.Empty(NodeKeys.Decide(_state, node, report)); // the next heartbeat writes nothing
     }
 
-    EncryptionMode Start(string server, string? option, bool isOld = false)
+    EncryptionMode Start(string server, string? option)
     {
-        Apply([
-            new ServerInfo(server, "", "", "")
-            {
-                PodEncryption = option,
-                Features = isOld ? null : ServerFeatures.Own,
-            }.Put(_state),
-        ]);
+        Apply([new ServerInfo(server, "", "", "") { PodEncryption = option }.Put(_state)]);
         Apply([EncryptionSwitch.Decide(_state, option)]);
         return EncryptionSwitch.ModeFor(_state, option);
     }

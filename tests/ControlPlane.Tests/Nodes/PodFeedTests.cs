@@ -9,10 +9,8 @@ namespace Orchestrator.ControlPlane.Tests.Nodes;
 
 public sealed class PodFeedTests
 {
-    [Theory]
-    [InlineData(true, 1)]
-    [InlineData(false, 0)]
-    public async Task A_pod_and_its_runtime_class_are_sent_only_to_an_agent_that_knows_classes(bool knows, int sent)
+    [Fact]
+    public async Task A_pod_is_sent_with_its_runtime_class()
     {
         await using var store = await ScriptedLog.OpenStoreAsync();
         var runtime = Model.ModelJson.DecodeResource(
@@ -33,14 +31,11 @@ public sealed class PodFeedTests
         );
         var messages = Channel.CreateUnbounded<ServerMessage>();
         PodTokens tokens = new(new(store, new TestTrust(), TimeProvider.System), TimeProvider.System);
-        using var feed = new PodFeed(store, tokens, "n1", takesChanges: true, messages.Writer, TimeProvider.System)
-        {
-            KnowsRuntimeClasses = knows,
-        };
+        using var feed = new PodFeed(store, tokens, "n1", messages.Writer, TimeProvider.System);
 
         await feed.TellUpToAsync(store.Current.Revision, CancellationToken.None);
-        Assert.Equal(sent, (await messages.Reader.ReadAsync()).Contents.Contents_.Count);
-        Assert.Equal(sent, (await messages.Reader.ReadAsync()).Pods.Pods_.Count);
+        Assert.Single((await messages.Reader.ReadAsync()).Contents.Contents_);
+        Assert.Single((await messages.Reader.ReadAsync()).Pods.Pods_);
     }
 
     [Fact]
@@ -65,7 +60,6 @@ public sealed class PodFeedTests
             store,
             new(new(store, new TestTrust(), TimeProvider.System), TimeProvider.System),
             "n1",
-            takesChanges: true,
             messages.Writer,
             TimeProvider.System
         );
@@ -79,7 +73,6 @@ public sealed class PodFeedTests
             store,
             new(new(store, new TestTrust(), TimeProvider.System), TimeProvider.System),
             "n1",
-            takesChanges: true,
             messages.Writer,
             TimeProvider.System
         );

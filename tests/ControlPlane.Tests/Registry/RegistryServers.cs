@@ -195,7 +195,7 @@ sealed class RegistryServers : IAsyncDisposable, INodeGateway, IClusterMetrics
         foreach (var endpoint in map?.Invoke(app) ?? [])
             endpoint.Add(authorization.Protect);
         await app.StartAsync();
-        var info = new ServerInfo(name, $"{store.Self}", app.Urls.Single(), "") { Features = ServerFeatures.Own };
+        var info = new ServerInfo(name, $"{store.Self}", app.Urls.Single(), "");
         _servers.Add(new(app, store, info, storage.Directory));
         await WriteAsync(new Create(info.ToRecord()));
     }

@@ -194,16 +194,4 @@ public sealed class ReplicationTests
             }
         }
     }
-
-    [Fact]
-    public async Task No_push_is_accepted_while_a_server_of_an_earlier_release_is_a_member()
-    {
-        await using var servers = await RegistryServers.StartAsync(2);
-        await servers.WriteAsync((servers[1].Info with { Features = null }).Put(servers.Index.State)!);
-        Assert.Contains(
-            "all servers are upgraded",
-            (await servers.Client().PutBlobAsync("web", Content.Of("a"))).Is(MethodNotAllowed).Text
-        );
-        (await servers.Client().GetAsync("web/manifests/1")).Is(NotFound);
-    }
 }

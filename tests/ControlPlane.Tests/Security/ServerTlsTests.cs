@@ -55,6 +55,30 @@ public sealed class ServerTlsTests : IDisposable
         });
     }
 
+    [Theory]
+    [InlineData("0.3.0", false, false)]
+    [InlineData("0.3.0", true, true)] // as after an upgrade with all daemons stopped
+    [InlineData("0.4.0", false, true)]
+    public async Task A_server_is_refused_while_it_is_two_releases_behind(string recorded, bool isUpgraded, bool isAccepted)
+    {
+        await using var store = await ScriptedLog.OpenStoreAsync();
+        var record = new ServerCore.Peering.ServerInfo("s2", "", "", recorded).ToRecord();
+        await store.WriteAsync(new Model.State.Command("r", DateTimeOffset.UnixEpoch, "test") { Operations = [new Model.State.Create(record)] });
+        var gate = new Gate(_authority.Server(), NullLoggerFactory.Instance);
+        await gate.FollowAsync(store, new CancellationToken(canceled: true));
+        var peer = _authority.Server("s2");
+
+        var failure = await Xunit.Record.ExceptionAsync(() => AskAsync(async stream =>
+        {
+            if (isUpgraded) return await Tls(peer).ConnectAsync(stream, default);
+            var secured = new SslStream(stream);
+            await secured.AuthenticateAsClientAsync(peer.Current.ForAsking(_ => true));
+            return secured;
+        }, stream => new ServerTls(gate, "Raft").AcceptAsync(stream, default)));
+
+        Assert.Equal(isAccepted, failure is null);
+    }
+
     [Fact]
     public Task Who_shows_no_certificate_is_turned_away() => RefusedAsync(async stream =>
     {

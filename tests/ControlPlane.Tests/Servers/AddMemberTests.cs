@@ -13,17 +13,11 @@ namespace Orchestrator.ControlPlane.Tests.Servers;
 
 public sealed class AddMemberTests
 {
-    [Theory]
-    [InlineData(0)]
-    [InlineData(2)]
-    [InlineData(int.MaxValue)]
-    public async Task A_joining_server_is_assumed_to_have_the_features_that_all_others_have(int count)
+    [Fact]
+    public async Task A_server_joins_from_the_previous_release_but_not_from_an_older_one()
     {
         await using var store = await ScriptedLog.OpenStoreAsync();
-        var first = new ServerInfo("s1", $"{store.Self}", "https://127.0.0.1:2", "")
-        {
-            Features = [.. ServerFeatures.Own.Take(count)],
-        };
+        var first = new ServerInfo("s1", $"{store.Self}", "https://127.0.0.1:2", "0.5.0");
         await store.WriteAsync(
             new Command("first", DateTimeOffset.UtcNow, "s1") { Operations = [new Create(first.ToRecord())] }
         );
@@ -42,20 +36,28 @@ public sealed class AddMemberTests
         var call = new DirectCall();
         call.GetHttpContext().Items[typeof(Identity)] = new Identity(Purpose.Server, "s2", "");
 
-        await service.AddMember(
-            new AddMemberRequest
-            {
-                Name = "s2",
-                Raft = "127.0.0.2:1",
-                Api = "https://127.0.0.2:2",
-            },
-            call
-        );
+        AddMemberRequest request = new()
+        {
+            Name = "s2",
+            Raft = "127.0.0.2:1",
+            Api = "https://127.0.0.2:2",
+            Version = "0.3.0",
+        };
 
-        Assert.Equal(first.Features, ServerInfo.All(store.Current)[1].Features);
-        Assert.Equal(
-            first.Features,
-            ServerFeatures.Own.Where(feature => ServerFeatures.AllHave(store.Current, feature))
+        var refusal = await Assert.ThrowsAsync<RpcException>(() => service.AddMember(request, call));
+        Assert.StartsWith(
+            "server s2 runs 0.3.0, and release 0.5 runs only beside 0.4",
+            refusal.Status.Detail,
+            StringComparison.Ordinal
         );
+        Assert.True(ClusterVersion.IsCurrent(store.Current));
+
+        request.Version = "0.4.0+0598ea7c";
+        await service.AddMember(request, call);
+        Assert.False(ClusterVersion.IsCurrent(store.Current));
     }
+
+    [Fact]
+    public void The_cluster_version_is_that_of_the_build() =>
+        Assert.StartsWith($"{ClusterVersion.Own}.", BuildInfo.Version, StringComparison.Ordinal);
 }

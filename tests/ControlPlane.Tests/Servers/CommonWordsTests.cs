@@ -68,19 +68,6 @@ public sealed class CommonWordsTests
         ClusterState With(Resource stored) => ClusterState.Of([.. mixed.All<Record>(Record.KindName), stored]);
     }
 
-    [Fact]
-    public void A_StatefulSet_with_the_default_maxUnavailable_is_written_beside_a_server_that_ignores_it()
-    {
-        var types = JsonNode.Parse(Vocabulary.Own.Text)!;
-        Assert.True(types["StatefulSetRollingUpdate"]!.AsObject().Remove("maxUnavailable"));
-        Assert.True(types["PodSpec"]!.AsObject().Remove("hostnameOverride"));
-        var set = Alerts.AlertObjects.Manifest("apps/v1", "StatefulSet", "name: db, namespace: shop",
-            "spec: {selector: {}, updateStrategy: {rollingUpdate: {maxUnavailable: 1}}, template: {spec: {hostnameOverride: db, containers: [{name: c, image: i}]}}}");
-        var command = Creating(hostNetwork: false) with { Operations = [new Create(set)] };
-
-        Assert.Same(command, _words.Fit(State(Vocabulary.Own, Vocabulary.Parse(types.ToJsonString())), command));
-    }
-
     static Command Creating(bool hostNetwork) => new("r", DateTimeOffset.UnixEpoch, "ada")
     {
         Operations = [new Create(new Pod { Metadata = new ObjectMeta { Name = "p", Namespace = "default" }, Spec = new PodSpec { HostNetwork = hostNetwork, Containers = [new Container { Name = "c", Image = "i:1" }] } })],

@@ -134,30 +134,6 @@ public sealed class IdleServerTests : IDisposable
     }
 
     [Fact]
-    public async Task Encryption_starts_when_the_last_server_is_upgraded()
-    {
-        await using var store = await RaftMember.OpenStoreAsync(
-            RaftMember.Alone(_temp["store"]) with
-            {
-                Keys = new(_temp["keys"]),
-            }
-        );
-        ServerInfo self = new("s1", $"{store.Self}", "https://127.0.0.1:2", "");
-        await WriteAsync(store, new Create(self.ToRecord()));
-        ManualResync clock = new();
-        using PeerClients peers = new(_files);
-        using EncryptionLoop loop = new(store, peers, Options, clock, NullLogger<EncryptionLoop>.Instance);
-        await loop.StartAsync(default);
-        await clock.AsleepAsync();
-        Assert.Null(store.ActiveKeyId);
-
-        await WriteAsync(store, (self with { Features = ServerFeatures.Own }).Put(store.Current)!);
-
-        await Eventually.HoldsAsync(() => store is { ActiveKeyId: not null, HasObsoleteFiles: false }, "a key");
-        await loop.StopAsync(default);
-    }
-
-    [Fact]
     public async Task The_certificate_is_checked_again_when_a_service_changes()
     {
         await using var store = await ScriptedLog.OpenStoreAsync();

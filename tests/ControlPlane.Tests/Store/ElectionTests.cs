@@ -197,7 +197,6 @@ public sealed class ElectionTests : IAsyncLifetime, IDisposable
             ElectionTimeoutUpper = timeout * 1.2,
             VoteTimeout = timeout == Never ? TimeSpan.FromSeconds(10) : timeout / 4,
             RequestTimeout = TimeSpan.FromSeconds(10),
-            NeedsFastHeartbeats = _ => false,
             Join = true,
         };
 

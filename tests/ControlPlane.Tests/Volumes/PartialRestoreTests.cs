@@ -312,23 +312,6 @@ public sealed class PartialRestoreTests : PartialRestoreWorld
         Assert.Equal(12, In<ConfigMap>().Count);
     }
 
-    [Fact]
-    public async Task Data_is_not_copied_to_another_namespace_while_a_server_would_ignore_its_source()
-    {
-        var backup = BackUp(await ClaimAsync("data"));
-        await Servers.WriteAsync(
-            new Update(
-                (
-                    Servers[0].Info with
-                    {
-                        Features = [.. ServerFeatures.Own.Except([ServerFeatures.RestoreAcrossNamespaces])],
-                    }
-                ).ToRecord()
-            )
-        );
-        await RejectedAsync<RpcException>("upgraded", () => RestoreAsync(backup, new() { TargetNamespace = "copy" }));
-    }
-
     Task<Resource> HelmRecordAsync(string name) =>
         CreateAsync("v1", "Secret", name, "'type':'helm.sh/release.v1'", "'labels':{'name':'shop'}");
 

@@ -55,10 +55,8 @@ public sealed class AccessTests
         Assert.Contains(site.Warnings, each => each.Contains(why, StringComparison.Ordinal));
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task No_spelling_of_a_guarded_path_reaches_a_pod_also_in_an_earlier_release(bool isEarlier)
+    [Fact]
+    public async Task No_spelling_of_a_guarded_path_reaches_a_pod()
     {
         await using var site = await StartAsync(
             Users,
@@ -72,14 +70,6 @@ public sealed class AccessTests
             ),
             IngressOf("rest", ["/"], [], "regex.example")
         );
-        if (isEarlier)
-        {
-            var table = site.Table.Clone();
-            foreach (var route in table.Routes)
-                (route.GuardedBackend, route.Access, route.Regex, route.Superseded) = ("", null, null, false);
-            await site.Ingress.PublishAsync(table);
-        }
-
         string[] guarded =
         [
             .. "/admin //admin /%61dmin /x/../admin /admin%2Fusers /admin;x /admin%5Cusers /public-files/..%2Fadmin /setup.php /SETUP".Split(
@@ -89,7 +79,7 @@ public sealed class AccessTests
             "http://regex.example/API/v2/keys",
             "http://regex.example/api%2Fv2/keys",
         ];
-        await site.ExpectAsync([.. guarded.Select(each => (each, isEarlier ? "503" : "401"))]);
+        await site.ExpectAsync([.. guarded.Select(each => (each, "401"))]);
         await site.ExpectAsync(("/administrator", "open /administrator"));
     }
 

@@ -82,7 +82,7 @@ static class BackupCommand
             );
         await Console.Error.WriteLineAsync(
             !summary.Encrypted
-                ? "Warning: the Secrets in this backup are not encrypted, because the cluster does not encrypt until all servers are upgraded. Restoring needs only this file."
+                ? "Warning: the Secrets in this backup are not encrypted, because the cluster does not encrypt until all servers run. Restoring needs only this file."
             : keys is null
                 ? "Restoring needs only this file. It includes its key, so anyone who has it can read its Secrets."
             : $"Restoring needs two files: this backup and the key to its Secrets, {keys.Path}. Keep both, in separate places.\n"

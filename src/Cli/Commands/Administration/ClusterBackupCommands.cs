@@ -262,14 +262,7 @@ static class ClusterBackupCommands
             async (parsed, token) =>
             {
                 using var cluster = shared.Connect(parsed);
-                try
-                {
-                    return await run(cluster, parsed, token);
-                }
-                catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
-                {
-                    throw new CliException("the server is too old for this command; upgrade the cluster");
-                }
+                return await run(cluster, parsed, token);
             }
         );
         return command;

@@ -42,8 +42,8 @@ static class EncryptionCommands
             async (parsed, token) =>
             {
                 using var cluster = shared.Connect(parsed);
-                var reply = await CallAsync(cluster, client =>
-                    client.RotateEncryptionKeyAsync(new(), cancellationToken: token)
+                var reply = await cluster.MaintainAsync(client =>
+                    client.RotateEncryptionKeyAsync(new(), cancellationToken: token).ResponseAsync
                 );
                 Console.WriteLine($"the new key is {reply.Key}");
                 return await WaitForErasureAsync(cluster, reply.Revision, token);
@@ -72,8 +72,8 @@ static class EncryptionCommands
                     Name = word.Split('/') is ["secret" or "secrets", var bare] ? bare : word,
                 };
                 using var cluster = shared.Connect(parsed);
-                var reply = await CallAsync(cluster, client =>
-                    client.PurgeSecretAsync(request, cancellationToken: token)
+                var reply = await cluster.MaintainAsync(client =>
+                    client.PurgeSecretAsync(request, cancellationToken: token).ResponseAsync
                 );
                 Console.WriteLine(
                     $"secret/{request.Name}: {reply.Versions} past {(reply.Versions == 1 ? "version" : "versions")} purged"
@@ -86,21 +86,6 @@ static class EncryptionCommands
             }
         );
         return command;
-    }
-
-    static async Task<T> CallAsync<T>(
-        ClusterConnection cluster,
-        Func<Maintenance.MaintenanceClient, AsyncUnaryCall<T>> call
-    )
-    {
-        try
-        {
-            return await cluster.MaintainAsync(client => call(client).ResponseAsync);
-        }
-        catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
-        {
-            throw new CliException("the server does not support encryption; upgrade all servers first");
-        }
     }
 
     static async Task<int> WaitForErasureAsync(ClusterConnection cluster, long revision, CancellationToken token)
@@ -122,7 +107,9 @@ static class EncryptionCommands
 
     static async Task<Server[]> ServersAsync(ClusterConnection cluster, long revision, CancellationToken token)
     {
-        var list = await CallAsync(cluster, client => client.ListMembersAsync(new(), cancellationToken: token));
+        var list = await cluster.MaintainAsync(client =>
+            client.ListMembersAsync(new(), cancellationToken: token).ResponseAsync
+        );
         return await Task.WhenAll(
             list.Members.Select(async member =>
             {
@@ -132,7 +119,7 @@ static class EncryptionCommands
                     null => "unreachable",
                     { Role: MemberRole.Learner } => "learner: keeps the data that it joined with",
                     _ when status.Revision < revision => Behind,
-                    { EncryptionKey: "" } => "not encrypted until all servers are upgraded and running",
+                    { EncryptionKey: "" } => "not encrypted until all servers run",
                     { HasObsoleteFiles: true } => Erasing,
                     _ => Done,
                 };

@@ -41,8 +41,7 @@ static class DeleteCommand
             // A response has room for only a few warnings, which a namespace or many claims exceed.
             var isPreviewed = isDry || Confirmation.IsNeeded(parsed.GetValue(yes)) || keys.Any(key => key.Kind is Model.Meta.Namespace.KindName or Model.Storage.PersistentVolumeClaim.KindName or Model.Workloads.StatefulSet.KindName);
             var losses = isPreviewed ? await DataPrompt.OfDeleteAsync(cluster, keys, parsed.GetValue(cascade) == "orphan", token) : [];
-            if (losses is null && isDry) warnings.Print("the server is of an earlier release, and can't tell which data would be deleted");
-            DataPrompt.Confirm(losses ?? [], isDry || parsed.GetValue(yes), warnings);
+            DataPrompt.Confirm(losses, isDry || parsed.GetValue(yes), warnings);
             var deleted = hasOptions || isDry ? 0 : await BulkDeletion.DeleteAsync(cluster, keys, leaving, warnings, token);
             var exit = await Failures.EachAsync(doomed.Skip(deleted), async each =>
             {
@@ -55,7 +54,7 @@ static class DeleteCommand
                 try
                 {
                     if (isDry) await cluster.ReadAsync(kind.KeyOf(space, name), token);
-                    var reply = isDry ? new() : await cluster.AskAsync(client => DeleteAsync(client, request, warnings, token));
+                    var reply = isDry ? new() : await cluster.AskAsync(client => client.DeleteAsync(request, cancellationToken: token).WithWarningsAsync(warnings.Print));
                     Console.WriteLine($"{KnownKinds.NameOf(kind.StorageName, name)} deleted{(isDry ? " (dry run)" : "")}");
                     if (reply.Resource is { } left) leaving.Add(left);
                 }
@@ -89,22 +88,6 @@ static class DeleteCommand
             }
         });
         return command;
-    }
-
-    /// <summary>A server of an earlier release would ignore the policy and delete what should stay. It is known by having no Patch call.</summary>
-    static async Task<DeleteReply> DeleteAsync(Cluster.ClusterClient client, DeleteRequest request, Warnings warnings, CancellationToken token)
-    {
-        try
-        {
-            var probe = new PatchRequest { Kind = request.Kind, Namespace = request.Namespace, Name = request.Name, Patch = Google.Protobuf.ByteString.CopyFromUtf8("{}"), DryRun = true };
-            if (request.PropagationPolicy is "Foreground" or "Orphan") await client.PatchAsync(probe, cancellationToken: token);
-        }
-        catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
-        {
-            throw new CliException("the server is of an earlier release and deletes only with --cascade=background; nothing was deleted");
-        }
-
-        return await client.DeleteAsync(request, cancellationToken: token).WithWarningsAsync(warnings.Print);
     }
 
     /// <summary>Waits until an object that stops in its own time is gone, whatever has come in its place.</summary>

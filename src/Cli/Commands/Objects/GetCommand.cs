@@ -68,12 +68,11 @@ static class GetCommand
         if (wanted.Count != 1) throw new CliException("only one kind, or one object, can be watched at a time");
         var target = wanted[0];
         var request = new WatchRequest { Kind = target.Kind.StorageName, Namespace = query.Namespace, Selector = query.Selector, FieldSelector = query.Fields };
-        var matches = query.FieldFilter(target.Kind);
         using var watched = Readers.Watched(token);
         List<Resource>? first = []; // what there is at the start makes one table; what changes later is written below it
         await foreach (var change in cluster.WatchAsync(request, watched.Token))
         {
-            var resource = change.Resource is { } message && message.ToResource() is var each && target.Includes(each) && matches(each) ? each : null;
+            var resource = change.Resource is { } message && message.ToResource() is var each && target.Includes(each) ? each : null;
             if (first is null)
             {
                 if (resource is not null) Console.Write(printer.PrintMore(target.Kind, [resource]));

@@ -78,7 +78,9 @@ static class PatchCommand
                         RequestId = Guid.NewGuid().ToString("N"),
                     };
                     await DataPrompt.ConfirmPatchAsync(cluster, request, parsed.GetValue(yes), warnings, token);
-                    var reply = await SendAsync(cluster, request, token);
+                    var reply = await cluster.AskAsync(client =>
+                        client.PatchAsync(request, cancellationToken: token).ResponseAsync
+                    );
                     foreach (var warning in reply.Warnings)
                         warnings.Print(warning);
                     Console.Write(
@@ -89,19 +91,5 @@ static class PatchCommand
             }
         );
         return command;
-    }
-
-    static async Task<PatchReply> SendAsync(ClusterConnection cluster, PatchRequest request, CancellationToken token)
-    {
-        try
-        {
-            return await cluster.AskAsync(client => client.PatchAsync(request, cancellationToken: token).ResponseAsync);
-        }
-        catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
-        {
-            throw new CliException(
-                "the server is of an earlier release and takes no patches; upgrade it, or use `orch edit`"
-            );
-        }
     }
 }

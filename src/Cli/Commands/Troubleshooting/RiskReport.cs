@@ -9,23 +9,6 @@ namespace Orchestrator.Cli.Commands.Troubleshooting;
 /// <summary>What the loss of each machine would cost, as <c>orch status --risks</c> and the dashboard show it.</summary>
 static class RiskReport
 {
-    /// <param name="namespace">Empty for all.</param>
-    public static async Task<RisksReply> ReadAsync(
-        ClusterConnection cluster,
-        string @namespace,
-        CancellationToken token
-    )
-    {
-        try
-        {
-            return await cluster.AssessRisksAsync(new() { Namespace = @namespace }, token);
-        }
-        catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
-        {
-            throw new CliException("the server is too old to assess risks; upgrade it, or use `orch plan lose`");
-        }
-    }
-
     /// <param name="limit">Risks per machine.</param>
     public static string ToText(RisksReply reply, int limit) =>
         string.Join('\n', Lines(reply, limit).Select(line => TerminalText.Line(line)));

@@ -25,7 +25,7 @@ static class ServerHealth
                 )
             ).Members;
         }
-        catch (RpcException denied) when (denied.StatusCode is StatusCode.PermissionDenied or StatusCode.Unimplemented)
+        catch (RpcException denied) when (denied.StatusCode is StatusCode.PermissionDenied)
         {
             // Every user may ask who leads.
             var version = await cluster.AskAsync(client =>

@@ -57,7 +57,10 @@ static class StatusCommand
 
                 if (parsed.GetValue(risks))
                 {
-                    var report = await RiskReport.ReadAsync(cluster, shared.GivenNamespace(parsed) ?? "", token);
+                    var report = await cluster.AssessRisksAsync(
+                        new() { Namespace = shared.GivenNamespace(parsed) ?? "" },
+                        token
+                    );
                     Console.WriteLine(
                         parsed.GetValue(output) is null
                             ? RiskReport.ToText(report, parsed.GetValue(all) ? int.MaxValue : MaxShown)

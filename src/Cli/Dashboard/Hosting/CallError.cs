@@ -19,7 +19,6 @@ sealed record CallError(string Code, string Message)
             RpcException rpc when ClusterConnection.IsLost(rpc) => Unavailable,
             RpcException { StatusCode: StatusCode.PermissionDenied or StatusCode.Unauthenticated } => "forbidden",
             RpcException { StatusCode: StatusCode.NotFound } => "notFound",
-            CliException { Message: ClusterConnection.NoHistory } => "noHistory",
             RpcException or CliException or ApiException => "failed",
             _ => null,
         };

@@ -32,17 +32,10 @@ static class ArchivedLogs
             Tail = (int)Math.Max(1, call.Number("tail", MaxTailLines)), // 0 would ask for all
         };
         using var logs = await cluster.SearchLogsAsync(search, call.Token);
-        try
+        await foreach (var batch in logs.ResponseStream.ReadAllAsync(call.Token))
         {
-            await foreach (var batch in logs.ResponseStream.ReadAllAsync(call.Token))
-            {
-                if (batch.Entries.Count + batch.Gaps.Count > 0)
-                    await call.SendAsync(Message(batch, done: false));
-            }
-        }
-        catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
-        {
-            throw new CliException(ClusterConnection.NoHistory); // the status may arrive after the headers
+            if (batch.Entries.Count + batch.Gaps.Count > 0)
+                await call.SendAsync(Message(batch, done: false));
         }
 
         await call.SendAsync(Message(new LogBatch(), done: true));

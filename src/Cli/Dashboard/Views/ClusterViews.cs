@@ -29,7 +29,7 @@ static class ClusterViews
     /// <summary>Once, because it simulates the loss of every machine.</summary>
     public static async Task SendRisksAsync(ClusterConnection cluster, BrowserCall call) =>
         await call.SendAsync(
-            RiskReport.ToJson(await RiskReport.ReadAsync(cluster, call.Text("namespace"), call.Token))
+            RiskReport.ToJson(await cluster.AssessRisksAsync(new() { Namespace = call.Text("namespace") }, call.Token))
         );
 
     /// <summary>Polls, because a watch stays quiet when its server has lost the quorum.</summary>

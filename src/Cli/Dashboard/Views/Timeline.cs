@@ -92,14 +92,7 @@ static class Timeline
             if (request.From is null)
                 (request.To, request.StartOnly, request.Limit) = (null, true, 1);
             request.From = null;
-            var reply = await ReadKeptAsync(cluster, request, token);
-            if (request.StartOnly)
-            {
-                reply.Entries.Clear(); // an older server ignores StartOnly
-                reply.Truncated = false;
-            }
-
-            return reply;
+            return await ReadKeptAsync(cluster, request, token);
         }
     }
 

@@ -112,7 +112,7 @@ sealed class VolumeBackups(
         CancellationToken cancel
     )
     {
-        var keep = request.Retention.Count > 0 ? request.Retention : request.Keep;
+        var keep = request.Retention;
         var expired = keep.Count > 0 ? await repository.ExpiredAsync(request.Snapshot, keep, cancel) : [];
         // By a clock that is behind, the new snapshot looks old.
         expired = [.. expired.Where(each => !each.Id.StartsWith(newest, StringComparison.Ordinal))];

@@ -21,8 +21,6 @@ public sealed record InventorySync(
 {
     public static InventorySync Decide(ClusterState state, DateTimeOffset now, TimeRebase? rebase = null)
     {
-        if (!ServerFeatures.AllHave(state, ServerFeatures.VolumeInventory))
-            return new([], [], [], null);
         var all = KnownVolume.All(state).ToList();
         var newest = NewestByClaim(state, all);
         var volumes = all.Where(each =>

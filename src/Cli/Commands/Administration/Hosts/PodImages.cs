@@ -31,11 +31,7 @@ sealed class PodImages
                 _known[name] = image.Architectures.Count > 0 ? new(name, image.Architectures) : null;
             }
             catch (RpcException elsewhere)
-                when (elsewhere.StatusCode
-                        is StatusCode.NotFound
-                            or StatusCode.InvalidArgument
-                            or StatusCode.Unimplemented
-                )
+                when (elsewhere.StatusCode is StatusCode.NotFound or StatusCode.InvalidArgument)
             {
                 _known[name] = null;
             }

@@ -55,14 +55,7 @@ sealed class BackupOptions(SharedOptions shared)
             async (parsed, token) =>
             {
                 using var cluster = shared.Connect(parsed);
-                try
-                {
-                    return await run(cluster, parsed, token);
-                }
-                catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
-                {
-                    throw new CliException("the server can't read parts of a backup; upgrade the cluster");
-                }
+                return await run(cluster, parsed, token);
             }
         );
         return command;

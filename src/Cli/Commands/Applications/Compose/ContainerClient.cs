@@ -19,7 +19,7 @@ sealed class ContainerClient(ClusterConnection cluster, Pod pod)
             Pod = pod.Name,
             Container = pod.Spec.Containers[0].Name,
             Operation = operation,
-            Command = { operation is null ? command : command.Prepend(ExecStart.OperationMarker) },
+            Command = { command },
         };
 
     public async Task<byte[]> OutputAsync(ContainerOperation operation, CancellationToken token)

@@ -74,18 +74,9 @@ static class PortCheck
                 client.HeldPortsAsync(request, cancellationToken: token).ResponseAsync
             );
         }
-        catch (RpcException refused)
-            when (refused.StatusCode is StatusCode.Unimplemented or StatusCode.PermissionDenied)
+        catch (RpcException refused) when (refused.StatusCode is StatusCode.PermissionDenied)
         {
-            return new()
-            {
-                Failures =
-                {
-                    refused.StatusCode == StatusCode.Unimplemented
-                        ? "the server needs an upgrade"
-                        : refused.Status.Detail,
-                },
-            };
+            return new() { Failures = { refused.Status.Detail } };
         }
     }
 }

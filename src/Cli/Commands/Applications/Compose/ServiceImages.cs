@@ -103,11 +103,7 @@ sealed partial class ServiceImages(ClusterConnection cluster)
                     found[service] = new(image.Summary.Digest, IsPinned: true, settings);
             }
             catch (RpcException elsewhere)
-                when (elsewhere.StatusCode
-                        is StatusCode.NotFound
-                            or StatusCode.PermissionDenied
-                            or StatusCode.Unimplemented
-                )
+                when (elsewhere.StatusCode is StatusCode.NotFound or StatusCode.PermissionDenied)
             {
                 // A node has to pull it.
             }

@@ -120,15 +120,8 @@ sealed class DeployPreview(DeployFlags flags)
     {
         (request.Namespace, request.Name) = (application.Namespace, NameOf(application, branch));
         request.Branch = request.Name == branch ? "" : branch;
-        try
-        {
-            return await application.Cluster.AskAccessAsync(client =>
-                client.SetPreviewAsync(request, cancellationToken: token).ResponseAsync
-            );
-        }
-        catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
-        {
-            throw new CliException("this server's version has no previews; upgrade it");
-        }
+        return await application.Cluster.AskAccessAsync(client =>
+            client.SetPreviewAsync(request, cancellationToken: token).ResponseAsync
+        );
     }
 }

@@ -32,16 +32,9 @@ static class PreviewsCommand
     static async Task<ListPreviewsReply> ListAsync(ProjectObjects application, CancellationToken token)
     {
         ListPreviewsRequest request = new() { Namespace = application.Namespace };
-        try
-        {
-            return await application.Cluster.AskAccessAsync(client =>
-                client.ListPreviewsAsync(request, cancellationToken: token).ResponseAsync
-            );
-        }
-        catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
-        {
-            throw new CliException("this server's version can't list previews; upgrade it");
-        }
+        return await application.Cluster.AskAccessAsync(client =>
+            client.ListPreviewsAsync(request, cancellationToken: token).ResponseAsync
+        );
     }
 
     static string[] Row(PreviewSummary preview) =>

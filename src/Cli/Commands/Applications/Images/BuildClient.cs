@@ -58,10 +58,6 @@ static class BuildClient
             } while (start.Built.Count < start.Architectures.Count);
             return start.Built[^1];
         }
-        catch (RpcException failure) when (failure.StatusCode == StatusCode.Unimplemented)
-        {
-            throw new CliException("the server is of a release that can't build images; upgrade it");
-        }
         catch (RpcException failure)
             when (ClusterConnection.IsLost(failure) && failure.Status.DebugException is not null)
         {
@@ -172,17 +168,13 @@ static class BuildClient
     )
     {
         BuildOutput output = new(progress);
-        var needsContexts = start.Contexts.Count > 0;
         await foreach (var reply in call.ResponseStream.ReadAllAsync(token))
         {
-            needsContexts &= !reply.KnowsContexts;
-            if (needsContexts && reply.HasStep)
-                throw new CliException("the node is of a release without further build contexts; upgrade it");
             output.Show(reply);
             if (reply.HasNode)
             {
                 PlatformRequest.Confirm(start, reply.Targets, Console.Error);
-                var architecture = reply.Targets?.Architectures.ElementAtOrDefault(start.Built.Count);
+                var architecture = reply.Targets.Architectures.ElementAtOrDefault(start.Built.Count);
                 progress.WriteLine(
                     $"Building on node {reply.Node}{(architecture is null ? "" : $" for linux/{architecture}")}"
                 );

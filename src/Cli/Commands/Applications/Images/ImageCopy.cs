@@ -23,10 +23,6 @@ static class ImageCopy
             );
             return $"{target}@{copy.Digest}";
         }
-        catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
-        {
-            throw new CliException("the server is of a release that can't copy images; upgrade it");
-        }
         catch (RpcException refused) when (refused.StatusCode is StatusCode.NotFound or StatusCode.PermissionDenied)
         {
             throw new CliException($"can't copy {source} to {target}: {refused.Status.Detail}");

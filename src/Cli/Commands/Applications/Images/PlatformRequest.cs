@@ -26,22 +26,13 @@ static class PlatformRequest
     }
 
     /// <summary>Makes the server's choice binding for the remaining calls, which may reach another server.</summary>
-    /// <param name="targets">Null from an older server, which leaves it to the node to check a single platform.</param>
-    public static void Confirm(BuildStart start, BuildTargets? targets, TextWriter warnings)
+    public static void Confirm(BuildStart start, BuildTargets targets, TextWriter warnings)
     {
-        const string Old = "the server is of a release that can't choose nodes by platform; upgrade it";
         if (!start.SkipAbsentArchitectures)
-        {
-            if (targets is null && start.Architectures.Count > 1)
-                throw new CliException(Old);
             return;
-        }
-
-        foreach (var skipped in start.Architectures.Except(targets?.Architectures ?? []).ToList())
+        foreach (var skipped in start.Architectures.Except(targets.Architectures).ToList())
         {
-            warnings.WriteLine(
-                $"warning: the platform linux/{skipped} has no effect: {(targets is null ? Old : "no node has it")}"
-            );
+            warnings.WriteLine($"warning: the platform linux/{skipped} has no effect: no node has it");
             start.Architectures.Remove(skipped);
         }
 

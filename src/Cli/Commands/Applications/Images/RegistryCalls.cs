@@ -19,14 +19,7 @@ static class RegistryCalls
         Func<ImageRegistry.ImageRegistryClient, AsyncUnaryCall<T>> call
     )
     {
-        try
-        {
-            return await cluster.AskRegistryAsync(client => call(client).ResponseAsync);
-        }
-        catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
-        {
-            throw new CliException("the server is of a release without a registry; upgrade it");
-        }
+        return await cluster.AskRegistryAsync(client => call(client).ResponseAsync);
     }
 
     public static Option<string> OutputOption(string description)

@@ -49,7 +49,9 @@ static class VerifyCommand
                 if (request is { Force: true, Drop: false })
                     throw new CliException("--force needs --drop");
                 using var cluster = shared.Connect(parsed);
-                var reply = await CallAsync(cluster, request, token);
+                var reply = await cluster.AskRegistryAsync(client =>
+                    client.VerifyAsync(request, cancellationToken: token).ResponseAsync
+                );
                 if (reply.Failures.Count == 0)
                     reply.Failures.Add(
                         request
@@ -65,24 +67,6 @@ static class VerifyCommand
             }
         );
         return command;
-    }
-
-    static async Task<VerifyImagesReply> CallAsync(
-        ClusterConnection cluster,
-        VerifyImagesRequest request,
-        CancellationToken token
-    )
-    {
-        try
-        {
-            return await cluster.AskRegistryAsync(client =>
-                client.VerifyAsync(request, cancellationToken: token).ResponseAsync
-            );
-        }
-        catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
-        {
-            throw new CliException("the server's release can't verify images; upgrade it");
-        }
     }
 
     static void Print(VerifyImagesReply reply, string? format)

@@ -17,17 +17,9 @@ static class RevisionImages
             Namespace = @namespace,
             Name = name,
         };
-        RevisionImagesReply reply;
-        try
-        {
-            reply = await cluster.AskRegistryAsync(client =>
-                client.RevisionImagesAsync(request, cancellationToken: token).ResponseAsync
-            );
-        }
-        catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
-        {
-            return revision; // a release without a registry
-        }
+        var reply = await cluster.AskRegistryAsync(client =>
+            client.RevisionImagesAsync(request, cancellationToken: token).ResponseAsync
+        );
 
         foreach (var (image, pinned) in reply.Pinned)
             await Console.Error.WriteLineAsync(

@@ -142,7 +142,7 @@ sealed record DrainedVolumes(IReadOnlyList<(string Namespace, VolumeMoveSpec Spe
                 select claim.Key,
             ];
         }
-        catch (RpcException e) when (e.StatusCode is StatusCode.Unimplemented or StatusCode.PermissionDenied)
+        catch (RpcException e) when (e.StatusCode is StatusCode.PermissionDenied)
         {
             return []; // a drain needs no right to claims: the leader then switches them once their pods are evicted
         }

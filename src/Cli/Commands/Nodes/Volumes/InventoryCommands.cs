@@ -79,7 +79,9 @@ static class InventoryCommands
                     DryRun = parsed.GetValue(dryRun),
                     RequestId = Guid.NewGuid().ToString("N"),
                 };
-                var reply = await AskAsync(cluster, client => client.AdoptAsync(request, cancellationToken: token));
+                var reply = await cluster.AskInventoryAsync(client =>
+                    client.AdoptAsync(request, cancellationToken: token)
+                );
                 foreach (var effect in reply.Effects)
                     Console.WriteLine(TerminalText.Line(effect + Suffix(request.DryRun)));
                 return 0;
@@ -145,7 +147,9 @@ static class InventoryCommands
                 Console.WriteLine($"volume {each.Volume.Name} purged{Suffix(dryRun)}");
             });
 
-        Task<DataEffects> SendAsync(ListedVolume volume, bool isTrial) => AskAsync(cluster, client => client.PurgeAsync(
+        Task<DataEffects> SendAsync(ListedVolume volume, bool isTrial) =>
+            cluster.AskInventoryAsync(client =>
+                client.PurgeAsync(
                     new()
                     {
                         Volume = volume.Name,
@@ -153,7 +157,8 @@ static class InventoryCommands
                         DryRun = isTrial,
                     },
                     cancellationToken: token
-                ));
+                )
+            );
     }
 
     static async Task<IReadOnlyList<ListedVolume>> ListAsync(
@@ -162,7 +167,7 @@ static class InventoryCommands
         CancellationToken token
     )
     {
-        var reply = await AskAsync(cluster, client =>
+        var reply = await cluster.AskInventoryAsync(client =>
             client.ListAsync(new() { Namespace = @namespace }, cancellationToken: token)
         );
         if (reply.AwaitedNodes.Count > 0)
@@ -170,23 +175,6 @@ static class InventoryCommands
                 $"these nodes have not reported since the cluster was restored: {string.Join(", ", reply.AwaitedNodes)}"
             );
         return reply.Volumes;
-    }
-
-    static async Task<T> AskAsync<T>(
-        ClusterConnection cluster,
-        Func<VolumeInventory.VolumeInventoryClient, AsyncUnaryCall<T>> ask
-    )
-    {
-        try
-        {
-            return await cluster.AskInventoryAsync(ask);
-        }
-        catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
-        {
-            throw new CliException(
-                "the server is of an earlier release, and keeps no inventory of volumes; upgrade it"
-            );
-        }
     }
 
     static Option<bool> AllNamespaces() => new("--all-namespaces", "-A") { Description = "in all namespaces" };

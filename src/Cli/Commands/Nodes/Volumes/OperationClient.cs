@@ -55,20 +55,12 @@ static class OperationClient
         );
     }
 
-    /// <exception cref="CliException">The servers are of an earlier release.</exception>
     public static async Task<T> AskVolumesAsync<T>(
         this ClusterConnection cluster,
         Func<VolumeData.VolumeDataClient, AsyncUnaryCall<T>> ask
     )
     {
-        try
-        {
-            return await cluster.AskVolumeDataAsync(client => ask(client).ResponseAsync);
-        }
-        catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
-        {
-            throw new CliException("the server can't move or back up volumes; upgrade the cluster");
-        }
+        return await cluster.AskVolumeDataAsync(client => ask(client).ResponseAsync);
     }
 
     /// <param name="others">Created in the same transaction.</param>

@@ -15,13 +15,6 @@ static class AlertCalls
     )
     {
         using var cluster = shared.Connect(parsed);
-        try
-        {
-            return await cluster.AskAlertingAsync(call);
-        }
-        catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
-        {
-            throw new CliException("alerts need all servers to be upgraded");
-        }
+        return await cluster.AskAlertingAsync(call);
     }
 }

@@ -27,7 +27,7 @@ static class LogHistory
         await using var output = Console.OpenStandardOutput();
         ArrayBufferWriter<byte> text = new();
         var (hasLines, isComplete) = (false, true);
-        while (await NextAsync(call.ResponseStream, watched.Token) is { } batch)
+        await foreach (var batch in call.ResponseStream.ReadAllAsync(watched.Token))
         {
             text.ResetWrittenCount();
             Format(batch, prefixOf, timestamps, escapes: !Console.IsOutputRedirected, text);
@@ -59,19 +59,6 @@ static class LogHistory
                 )
             );
         return reply.Failures.Count == 0 ? 0 : 1;
-    }
-
-    // An older server's refusal may come just after its headers.
-    static async Task<LogBatch?> NextAsync(IAsyncStreamReader<LogBatch> batches, CancellationToken token)
-    {
-        try
-        {
-            return await batches.MoveNext(token) ? batches.Current : null;
-        }
-        catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
-        {
-            throw new CliException(ClusterConnection.NoHistory);
-        }
     }
 
     /// <param name="escapes">For a terminal, which would act on a container's control characters.</param>
