@@ -8,15 +8,16 @@ if [ "${1:-}" = --no-install ] && ! type npm node flock >/dev/null 2>&1; then ex
 source eng/install.sh
 source eng/sources.sh
 need_node
+web=src/Features/Dashboard/Web
 mkdir -p artifacts
 exec 9>artifacts/dashboard.lock # several builds may run at once
 flock 9
 
 install_packages() {
-  local stamp=dashboard/node_modules/.installed wanted
-  wanted=$(cat dashboard/package.json dashboard/package-lock.json | sha256sum)
+  local stamp=$web/node_modules/.installed wanted
+  wanted=$(cat $web/package.json $web/package-lock.json | sha256sum)
   [ "$(cat "$stamp" 2>/dev/null)" != "$wanted" ] || return 0
-  (cd dashboard && npm ci --include=dev --loglevel=error)
+  (cd $web && npm ci --include=dev --loglevel=error)
   echo "$wanted" >"$stamp"
 }
 
@@ -24,8 +25,8 @@ wanted=$(dashboard_sources)
 if [ ! -e artifacts/dashboard/index.html ] || [ "$(cat artifacts/dashboard.sources 2>/dev/null)" != "$wanted" ]; then
   rm -f artifacts/dashboard.sources
   install_packages
-  (cd dashboard && node build.mjs ../artifacts/dashboard)
+  (cd $web && node build.mjs "$OLDPWD/artifacts/dashboard")
   echo "$wanted" >artifacts/dashboard.sources
 fi
 case ${1:-} in check | packages) install_packages ;; esac
-[ "${1:-}" != check ] || (cd dashboard && npm run --silent check)
+[ "${1:-}" != check ] || (cd $web && npm run --silent check)

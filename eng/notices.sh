@@ -5,7 +5,7 @@ cd "$(dirname "$0")/.."
 source eng/install.sh
 source eng/sources.sh
 out=artifacts/notices tools=artifacts/notice-tools
-stamp=$(sources src/*/packages.lock.json dashboard/package-lock.json eng/notices.sh eng/sbom.jq)
+stamp=$(sources src/{*,Features/*/Logic}/packages.lock.json src/Features/Dashboard/Web/package-lock.json eng/notices.sh eng/sbom.jq)
 [ "$(cat "$out/.sources" 2>/dev/null)" != "$stamp" ] || exit 0
 need jq musl-tools
 need_node
@@ -23,7 +23,7 @@ for project in Cli Daemon NodeDaemon Runtime; do
   "$tools/dotnet-CycloneDX" "src/$project/$project.csproj" --output "$work" --filename "$project.json" \
     --output-format Json --disable-package-restore --exclude-dev >/dev/null
 done
-jq --slurp --from-file eng/sbom.jq --slurpfile npm dashboard/package-lock.json --arg version "$(property Version)" \
+jq --slurp --from-file eng/sbom.jq --slurpfile npm src/Features/Dashboard/Web/package-lock.json --arg version "$(property Version)" \
   --arg runtime "$(property PinnedRuntimeVersion)" --arg musl "$(package_version musl)" "$work"/*.json >"$work/sbom"
 
 nuget=$(dotnet nuget locals global-packages --list | cut -d' ' -f2-)

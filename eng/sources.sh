@@ -15,26 +15,29 @@ rid=linux-x64
 
 # What something is built from, in one number: what is unchanged is not built again.
 sources() { # DIRECTORY...
-  { find "$@" Directory.*.props Directory.*.targets global.json -type f -not -path '*/obj/*' -not -path '*/bin/*' -print0 |
+  { find "$@" Directory.*.props Directory.*.targets global.json \( -name obj -o -name bin -o -name node_modules \) -type d -prune -o -type f -print0 |
     sort -z | xargs -0 sha256sum; dotnet --version; } | sha256sum | cut -d' ' -f1
 }
 
 # The same for a project, with the projects and files that it references, directly or not.
 project_sources() { # DIRECTORY
-  local inputs=("$1") i reference
+  local inputs=("$1") i reference path
   for ((i = 0; i < ${#inputs[@]}; i++)); do
-    [ -d "${inputs[i]}" ] || continue
+    compgen -G "${inputs[i]}/*.csproj" >/dev/null || continue
     while read -r reference; do
-      reference=$(realpath --relative-to=. "${inputs[i]}/${reference%/*.csproj}")
-      [[ " ${inputs[*]} " = *" $reference "* ]] || inputs+=("$reference")
-    done < <(grep -oP '<(ProjectReference|EmbeddedResource|Compile) Include="\K\.\.[^"]*' "${inputs[i]}"/*.csproj | tr ';' '\n')
+      reference=${reference%/*.csproj} reference=${reference%/\*\*/\*.cs}
+      for path in "${inputs[i]}"/$reference; do # a pattern, for the parts of modules
+        path=$(realpath --relative-to=. "$path")
+        [[ " ${inputs[*]} " = *" $path "* ]] || inputs+=("$path")
+      done
+    done < <(grep -oP '<(ProjectReference|EmbeddedResource|Compile|Protobuf) Include="\K\.\.[^"]*' "${inputs[i]}"/*.csproj | tr ';' '\n')
   done
   sources "${inputs[@]}"
 }
 
 # The same for the web UI.
 dashboard_sources() {
-  find dashboard/{src,build.mjs,package-lock.json,tsconfig.json} -type f -print0 | sort -z | xargs -0 sha256sum | sha256sum | cut -d' ' -f1
+  find src/Features/Dashboard/Web/{src,build.mjs,package-lock.json,tsconfig.json} -type f -print0 | sort -z | xargs -0 sha256sum | sha256sum | cut -d' ' -f1
 }
 
 # The commit of this checkout, with ".dirty" if it has changes. Nothing outside of a checkout.

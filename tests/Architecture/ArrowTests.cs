@@ -24,21 +24,22 @@ public sealed class ArrowTests
         ["Store"] = ["Model", "Contracts"],
         ["ApiServer"] = ["Model", "ApiMachinery", "Manifests", "Reconcile", "Contracts", "Store"],
         ["ServerCore"] = ["Model", "ApiMachinery", "Reconcile", "Contracts", "Store", "ApiServer"],
-        ["Registry"] = ["Model", "ApiMachinery", "Reconcile", "Contracts", "Oci", "Store", "ApiServer", "ServerCore"],
-        ["Volumes"] = ["Model", "ApiMachinery", "Manifests", "Scheduler", "Reconcile", "Contracts", "Oci", "Store", "ApiServer", "ServerCore", "Registry"],
-        ["ControlPlane"] = ["Model", "ApiMachinery", "Manifests", "Scheduler", "Reconcile", "Contracts", "Store", "ApiServer", "Oci", "Diagnosis", "ServerCore", "Registry", "Volumes"],
+        ["ControlPlane"] = ["Model", "ApiMachinery", "Manifests", "Scheduler", "Reconcile", "Contracts", "Store", "ApiServer", "Oci", "Diagnosis", "ServerCore"],
         ["NodeAgent"] = ["Model", "Reconcile", "Contracts", "Oci", "Dockerfiles"],
         ["Ingress"] = ["Model", "Contracts"],
         ["Cli"] = ["Model", "ApiMachinery", "Manifests", "Scheduler", "Contracts", "Oci", "Dockerfiles", "Compose", "Diagnosis", "Provisioning"],
         ["NodeHost"] = ["Model", "Contracts", "Oci", "NodeAgent"],
         ["NodeDaemon"] = ["NodeHost"],
-        ["Daemon"] = ["Model", "NodeHost", "Manifests", "ControlPlane", "NodeAgent", "Ingress", "Contracts", "Store", "ApiServer", "Oci", "ServerCore", "Registry", "Volumes"],
+        ["Daemon"] = ["Model", "NodeHost", "Manifests", "ControlPlane", "NodeAgent", "Ingress", "Contracts", "Store", "ApiServer", "Oci", "ServerCore"],
         ["Runtime"] = [],
     };
 
     static readonly Dictionary<string, string> Programs = new() { ["Cli"] = "orch", ["Daemon"] = "orchd", ["NodeDaemon"] = "orchd-node", ["Runtime"] = "orun" };
 
-    public static TheoryData<string> Rooms => [.. Directory.EnumerateDirectories(RepoRoot.Below("src")).Select(path => Path.GetFileName(path)).Order(StringComparer.Ordinal)];
+    /// <summary>By name. The pure logic of some modules is a project.</summary>
+    static readonly Dictionary<string, string> Projects = Directory.EnumerateFiles(RepoRoot.Below("src"), "*.csproj", SearchOption.AllDirectories).ToDictionary(path => Path.GetFileNameWithoutExtension(path));
+
+    public static TheoryData<string> Rooms => [.. Projects.Keys.Order(StringComparer.Ordinal)];
 
     [Theory]
     [MemberData(nameof(Rooms))]
@@ -61,7 +62,7 @@ public sealed class ArrowTests
     [InlineData("Diagnosis")]
     public void A_pure_room_says_so_and_uses_no_network_and_no_process(string room)
     {
-        Assert.Contains("<Pure>true</Pure>", File.ReadAllText(RepoRoot.Below("src", room, $"{room}.csproj")), StringComparison.Ordinal);
+        Assert.Contains("<Pure>true</Pure>", File.ReadAllText(Projects[room]), StringComparison.Ordinal);
         Assert.DoesNotContain(References(room), name => name is "System.Net.Sockets" or "System.Net.Http" or "System.Diagnostics.Process" or "System.IO.Pipes");
     }
 
@@ -71,7 +72,7 @@ public sealed class ArrowTests
     internal static string AssemblyOf(string room)
     {
         var assembly = Programs.GetValueOrDefault(room) ?? $"Orchestrator.{room}";
-        var built = RepoRoot.Below("src", room, "bin", new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name); // the configuration of these tests
+        var built = Path.Combine($"{Path.GetDirectoryName(Projects[room])}", "bin", new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name); // the configuration of these tests
         var file = Directory.Exists(built) ? Directory.EnumerateFiles(built, $"{assembly}.dll", SearchOption.AllDirectories).MinBy(path => path.Length) : null;
         Assert.True(file is not null, $"src/{room} is not built; `dotnet build Orchestrator.sln` builds all that is looked at here");
         return file!; // asserted above

@@ -10,7 +10,7 @@ public sealed class DurableWriteTests
     [
         "Contracts/DurableFile.cs",
         "NodeHost/Edge/ControlSocket.cs", // a socket, which ends with its process
-        "NodeAgent/Builds/", // the cache is flushed as a whole, and dropped after a power cut before that
+        "Features/Images/Node/", // the cache is flushed as a whole, and dropped after a power cut before that
         "NodeAgent/Volumes/ContentDirectory.cs", // written again when the pod is set up
         "NodeAgent/Volumes/ImageVolumes.cs", // ends with its container
         "NodeAgent/Volumes/Replication/SnapshotStore.cs", // the standby flushes the filesystem before and after
