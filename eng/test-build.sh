@@ -26,7 +26,7 @@ build_solution() {
 solution_filter() {
   local project folder list=""
   for project in "${projects[@]}"; do ! selected "$project" || list+=",\"tests/$project/$project.csproj\""; done
-  for folder in $(needs_of_kind project); do list+=",\"$folder/${folder##*/}.csproj\""; done
+  for folder in $(needs_of_kind project); do [ "$folder" = src/Features ] || list+=",\"$folder/${folder##*/}.csproj\""; done
   echo "{\"solution\": {\"path\": \"../../../Orchestrator.sln\", \"projects\": [${list:1}]}}"
 }
 
@@ -52,7 +52,7 @@ build_others() {
 build_release() { # COMMIT
   local tree
   tree=$(tree_of "$1") || return
-  if [ "$release_bin" = bin ]; then "$tree/build.sh"; else (cd "$tree" && build_minimal "artifacts/$release_bin" true); fi
+  if [ "$release_bin" = bin ]; then "$tree/build.sh"; else (cd "$tree" && source eng/sources.sh && build_minimal "artifacts/$release_bin" true); fi
 }
 
 fetch_programs() {
@@ -77,7 +77,7 @@ cache_assemblies() { # KEY
   mkdir -p "$directory"
   (
     flock 9 &&
-      tar -cf "$directory/partial" --exclude=net10.0/{linux,osx,win}'-*' {src,tests}/*/bin/Release &&
+      tar -cf "$directory/partial" --exclude=net10.0/{linux,osx,win}'-*' {src/*,src/Features/*/Logic,tests/*}/bin/Release &&
       mv "$directory/partial" "$directory/$1.tar" &&
       find "$directory" -name '*.tar' -printf '%T@ %p\0' | sort -znr | tail -zn +3 | cut -zd' ' -f2- | xargs -0r rm
   ) 9>"$directory/lock"

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
 using Orchestrator.ApiServer.Admission;
-using Orchestrator.ApiServer.Certificates;
 using Orchestrator.ApiServer.Conversion;
 using Orchestrator.ApiServer.CustomResources;
 using Orchestrator.ApiServer.Pipeline;
@@ -16,9 +15,5 @@ static class CustomResourceHosting
             .AddSingleton<IAdmissionPlugin, CrdAdmission>()
             .AddSingleton<IAdmissionPlugin, CustomObjectAdmission>()
             .AddSingleton<IAdmissionPlugin, BuiltInControllerAdmission>()
-            .AddSingleton<IAdmissionPlugin, CertificateAdmission>()
-            .AddSingleton<ILeaderTask, CertificateController>()
-            .AddSingleton<ILeaderTask>(each => ActivatorUtilities.CreateInstance<SigningTask>(each, false))
-            .AddSingleton<ILeaderTask>(each => ActivatorUtilities.CreateInstance<SigningTask>(each, true))
             .AddSingleton<ILeaderTask, CrdController>();
 }

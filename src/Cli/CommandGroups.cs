@@ -2,21 +2,15 @@ using System.CommandLine;
 using Orchestrator.Cli.Commands;
 using Orchestrator.Cli.Commands.Administration;
 using Orchestrator.Cli.Commands.Applications;
-using Orchestrator.Cli.Commands.Applications.Compose;
-using Orchestrator.Cli.Commands.Applications.Deploy;
-using Orchestrator.Cli.Commands.Applications.Images;
 using Orchestrator.Cli.Commands.Applications.Rollouts;
 using Orchestrator.Cli.Commands.Changes;
 using Orchestrator.Cli.Commands.Changes.Sim;
 using Orchestrator.Cli.Commands.Containers;
 using Orchestrator.Cli.Commands.Containers.Copying;
 using Orchestrator.Cli.Commands.Nodes;
-using Orchestrator.Cli.Commands.Nodes.Volumes;
 using Orchestrator.Cli.Commands.Objects;
 using Orchestrator.Cli.Commands.Setup;
 using Orchestrator.Cli.Commands.Troubleshooting;
-using Orchestrator.Cli.Commands.Troubleshooting.Alerts;
-using Orchestrator.Cli.Dashboard;
 
 namespace Orchestrator.Cli;
 
@@ -28,35 +22,34 @@ sealed record CommandGroup(string Title, string Folder, IReadOnlyList<Command> C
 /// <summary>All top-level commands by task, everyday ones first.</summary>
 static class CommandGroups
 {
-    public static IReadOnlyList<CommandGroup> Create(SharedOptions shared) =>
+    public const string Applications = nameof(Commands.Applications),
+        Troubleshooting = nameof(Commands.Troubleshooting),
+        Nodes = nameof(Commands.Nodes);
+
+    public static IReadOnlyList<CommandGroup> Create(SharedOptions shared)
+    {
+        var core = OfCore(shared);
+        foreach (var module in CliModules.All)
+            module.Extend(name => core.SelectMany(group => group.Commands).First(each => each.Name == name), shared);
+        var added = CliModules
+            .All.SelectMany(module => module.Commands(shared))
+            .ToLookup(each => each.Group, each => each.Command);
+        return [.. core.Select(group => group with { Commands = [.. added[group.Folder], .. group.Commands] })];
+    }
+
+    static CommandGroup[] OfCore(SharedOptions shared) =>
         [
             new(
                 "Deploy applications",
-                nameof(Commands.Applications),
+                Applications,
                 [
-                    DeployCommand.Create(shared),
-                    AppCommand.Create(shared),
-                    EnvCommand.Create(shared),
                     ApplyCommand.Create(shared),
-                    ComposeCommand.Create(shared),
-                    ImageCommand.Create(shared),
                     RolloutCommand.Create(shared),
                     ScaleCommand.Create(shared),
                     SetImageCommand.Create(shared),
                 ]
             ),
-            new(
-                "Find problems",
-                nameof(Commands.Troubleshooting),
-                [
-                    StatusCommand.Create(shared),
-                    WhyCommand.Create(shared),
-                    LogsCommand.Create(shared),
-                    TopCommand.Create(shared),
-                    DashboardCommand.Create(shared), // its code is beside the web server, which uses the other commands
-                    AlertCommand.Create(shared),
-                ]
-            ),
+            new("Find problems", Troubleshooting, [LogsCommand.Create(shared)]),
             new(
                 "View and edit objects",
                 nameof(Commands.Objects),
@@ -97,9 +90,8 @@ static class CommandGroups
             ),
             new(
                 "Manage nodes and volumes",
-                nameof(Commands.Nodes),
+                Nodes,
                 [
-                    VolumeCommand.Create(shared),
                     DrainCommand.Create(shared),
                     CordonCommand.Create(shared, cordon: true),
                     CordonCommand.Create(shared, cordon: false),

@@ -3,8 +3,6 @@ using System.CommandLine.Help;
 using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
 using Orchestrator.Cli.Commands;
-using Orchestrator.Cli.Commands.Applications.Compose;
-using Orchestrator.Cli.Commands.Applications.Deploy;
 using Orchestrator.Cli.Commands.Changes;
 using Orchestrator.Cli.Commands.Setup;
 using Orchestrator.Cli.Output;
@@ -32,12 +30,12 @@ static class CommandLine
     static async Task<int> ParsedAsync(string[] words)
     {
         var shared = new SharedOptions();
-        var parsed = Create(shared).Parse(DryRun.Plain(ComposeArguments.Plain(words)));
+        var parsed = Create(shared).Parse(DryRun.Plain(CliModules.All.Aggregate(words, (line, module) => module.Rewrite(line))));
         Connection.KindDiscovery.Use(() => shared.Connect(parsed));
         if (parsed.Errors.Count == 0 && StrayOption(parsed) is null)
         {
             var exit = await Failures.Guarded(() => InvokeAsync(parsed));
-            if (Failures.HasMissed) await NamespaceHint.PrintAsync(shared, parsed);
+            foreach (var module in Failures.HasMissed ? CliModules.All : []) await module.ExplainMissAsync(shared, parsed);
             return exit;
         }
 

@@ -7,9 +7,6 @@ using Orchestrator.ApiServer.Grpc;
 using Orchestrator.ApiServer.Nodes;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts;
-using Orchestrator.ControlPlane.Acme;
-using Orchestrator.ControlPlane.Alerts;
-using Orchestrator.ControlPlane.Builds;
 using Orchestrator.ControlPlane.Controllers;
 using Orchestrator.ControlPlane.Metrics;
 using Orchestrator.ControlPlane.Network;
@@ -17,16 +14,10 @@ using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.ControlPlane.Nodes.Silo;
 using Orchestrator.ControlPlane.Scheduling;
 using Orchestrator.ControlPlane.Servers;
-using Orchestrator.ControlPlane.Telemetry;
-using Orchestrator.Registry;
 using Orchestrator.ServerCore;
 using Orchestrator.ServerCore.Peering;
 using Orchestrator.ServerCore.Security;
 using Orchestrator.Store;
-using Orchestrator.Volumes;
-using Orchestrator.Volumes.Backups;
-using Orchestrator.Volumes.PartialRestore;
-using Orchestrator.Volumes.Replication;
 
 namespace Orchestrator.ControlPlane;
 
@@ -40,7 +31,7 @@ public static class ControlPlaneHosting
         this IServiceCollection services, ClusterStore store, PeerClients peers, Gate gate, KnownServers servers, ControlPlaneOptions options, SiloEndpoint silo)
     {
         services.AddGrpc(grpc => grpc.MaxReceiveMessageSize = MaxMessageBytes);
-        return services
+        services
             .AddSingleton(store)
             .AddSingleton(peers)
             .AddSingleton(gate)
@@ -68,18 +59,11 @@ public static class ControlPlaneHosting
             .AddSingleton<IAuthenticator, CertificateAuthenticator>()
             .AddSingleton<IClusterTrust, ClusterTrust>()
             .AddSingleton<GrpcAuthorization>()
-            .AddRegistry()
-            .AddPartialRestore()
-            .AddSingleton<ILeaderTask, InventoryTask>()
             .AddSingleton<ILeaderTask, CertificateSigner>()
             .AddSingleton<ILeaderTask, UserHomeMigration>()
             .AddSingleton<ILeaderTask, ApiEndpoints>()
             .AddSingleton<ILeaderTask, DnsEndpoints>()
             .AddSingleton<ILeaderTask, Mesh.MemberCleanup>()
-            .AddSingleton<ReplicationStatus>()
-            .AddSingleton<VolumeClusters>()
-            .AddSingleton<ILeaderTask, VolumeTask>()
-            .AddSingleton<ILeaderTask, ReplicationTask>()
             .AddHostedService<LoopbackRelay>()
             .AddSingleton<INodeMembership, NodeMembership>()
             .AddSingleton<INodeGateway>(static provider => provider.GetRequiredService<NodeCalls>())
@@ -101,53 +85,27 @@ public static class ControlPlaneHosting
             .AddSingleton<AutoscalingLoop>()
             .AddSingleton<RotationLoop>()
             .AddSingleton<ReclaimLoop>()
-            .AddSingleton<CertificateLoop>()
-            .AddSingleton<SelfCheck>()
             .AddHostedService<LeaderLoops>()
             .AddSingleton<ServerProbes>()
-            .AddSingleton<ClusterChecks>()
-            .AddSingleton<IClusterProblems, ClusterChecks>()
-            .AddSingleton<AlertEvidence>()
-            .AddSingleton<ILeaderTask, AlertTask>()
-            .AddSingleton<ILeaderTask, FullDiskStepDown>()
-            .AddHostedService<QuorumWatch>()
-            .AddSingleton<MetricsStore>()
-            .AddSingleton<IncidentStore>()
-            .AddSingleton<ExportPosition>()
-            .AddSingleton<Downtime>()
-            .AddSingleton<TelemetryPeers>()
-            .AddSingleton<ClusterLogs>()
-            .AddSingleton<ILeaderTask, MetricsExporter>()
-            .AddHostedService<TelemetryRecorder>()
-            .AddSingleton<StateBackups>()
-            .AddSingleton<ILeaderTask, ClusterBackupTask>()
+            .AddSingleton<ILeaderTask, FullDiskStepDown>();
+        foreach (var module in ServerModules.All) module.AddServices(services);
+        return services
             .AddHostedService<HistoryBackfill>()
             .AddHostedService<MemoryGuard>()
-            .AddHostedService<LocalSnapshotLoop>()
             .AddHostedService<ServerRegistration>()
             .AddHostedService<EncryptionLoop>();
     }
 
     public static void MapControlPlane(this WebApplication endpoints)
     {
-        endpoints.UseRegistry();
-        endpoints.UseKubernetesApi();
         var authorization = endpoints.Services.GetRequiredService<GrpcAuthorization>();
         IEndpointConventionBuilder[] services =
         [
+            .. ServerModules.All.SelectMany(module => module.Map(endpoints)),
             endpoints.MapGrpcService<ClusterService>(),
             endpoints.MapGrpcService<PlannerService>(),
-            endpoints.MapGrpcService<Risks.RisksService>(),
-            endpoints.MapGrpcService<VolumeInventoryService>(),
             endpoints.MapGrpcService<AccessService>(),
-            endpoints.MapGrpcService<BuildsService>(),
-            endpoints.MapGrpcService<VolumeDataService>(),
-            endpoints.MapGrpcService<ImageRegistryService>(),
             endpoints.MapGrpcService<MaintenanceService>(),
-            endpoints.MapGrpcService<ClusterBackupsService>(),
-            endpoints.MapGrpcService<BackupContentsService>(),
-            endpoints.MapGrpcService<AlertingService>(),
-            endpoints.MapGrpcService<ObservabilityService>(),
             endpoints.MapGrpcService<NodesService>(),
             endpoints.MapGrpcService<NetworkMembersService>(),
             endpoints.MapGrpcService<RoutesService>(),
@@ -155,10 +113,14 @@ public static class ControlPlaneHosting
             endpoints.MapGrpcService<CertificatesService>(),
             endpoints.MapGrpcService<JoiningService>(),
         ];
+        endpoints.UseKubernetesApi();
         foreach (var calls in services)
         {
             calls.BreakOffWhenStopping(endpoints.Services);
-            calls.Add(authorization.Protect);
+            calls.Add(endpoint => authorization.Protect(endpoint, RuleFor));
         }
     }
+
+    internal static GrpcRule? RuleFor(string service, string method) =>
+        GrpcRules.For(service, method) ?? ServerModules.All.Select(module => module.RuleFor(service, method)).FirstOrDefault(rule => rule is not null);
 }

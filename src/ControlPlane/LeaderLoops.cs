@@ -2,7 +2,6 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts.Outcomes;
-using Orchestrator.ControlPlane.Acme;
 using Orchestrator.ControlPlane.Controllers;
 using Orchestrator.ControlPlane.Metrics;
 using Orchestrator.ControlPlane.Nodes;
@@ -19,7 +18,7 @@ namespace Orchestrator.ControlPlane;
 
 /// <summary>Everything that decides for the cluster, run on the one server that leads, for as long as it leads.</summary>
 sealed partial class LeaderLoops(
-    ClusterStore store, RequestPipeline pipeline, ControllerLoop controllers, EventLoop events, SchedulingLoop scheduling, AutoscalingLoop autoscaling, RotationLoop rotation, ReclaimLoop reclaim, CertificateLoop certificates, NodeMonitor monitor,
+    ClusterStore store, RequestPipeline pipeline, ControllerLoop controllers, EventLoop events, SchedulingLoop scheduling, AutoscalingLoop autoscaling, RotationLoop rotation, ReclaimLoop reclaim, IEnumerable<ILeaderLoop> ofModules, NodeMonitor monitor,
     IEnumerable<ILeaderTask> tasks, ControlPlaneOptions options, TimeProvider clock, ILogger<LeaderLoops> log)
     : BackgroundService
 {
@@ -57,10 +56,11 @@ sealed partial class LeaderLoops(
         using var leading = CancellationTokenSource.CreateLinkedTokenSource(claim.Lost, stopping);
         var writer = new LeaderWriter(pipeline, claim);
         Func<LeaderWriter, CancellationToken, Task>[] loops =
-            [(_, token) => events.RunAsync(token), PrepareAsync, controllers.RunAsync, scheduling.RunAsync, autoscaling.RunAsync, rotation.RunAsync, reclaim.RunAsync, certificates.RunAsync, monitor.RunAsync];
+            [(_, token) => events.RunAsync(token), PrepareAsync, controllers.RunAsync, scheduling.RunAsync, autoscaling.RunAsync, rotation.RunAsync, reclaim.RunAsync, monitor.RunAsync];
         var fence = new Fence { LeaderEpoch = claim.Epoch };
         await Task.WhenAll([
             .. loops.Select(loop => KeepAsync(token => loop(writer, token), loop.Method.DeclaringType, leading.Token)),
+            .. ofModules.Select(loop => KeepAsync(token => loop.RunAsync(writer, token), loop.GetType(), leading.Token)),
             .. tasks.Select(task => KeepAsync(token => task.RunAsync(fence, token), task.GetType(), leading.Token)),
         ]);
     }

@@ -57,7 +57,7 @@ public static class CleanUp
     {
         string[] parts = [Path.Combine(options.DataDirectory, "containers"), Path.Combine(options.DataDirectory, "volumes")];
         foreach (var pod in parts.Where(Directory.Exists).SelectMany(Directory.GetDirectories)) Tree.Unmount(pod);
-        foreach (var build in Builds.Workspace.Found(options)) Tree.Unmount(build.DataDirectory);
+        foreach (var directory in NodeModules.All.SelectMany(module => module.MountDirectories(options))) Tree.Unmount(directory);
     }
 
     static async Task EndShimAsync(ShimClient shim, CancellationToken cancel)

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Orchestrator.NodeAgent.Builds;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Contents;
 using Orchestrator.NodeAgent.Cri;
@@ -8,7 +7,6 @@ using Orchestrator.NodeAgent.Images;
 using Orchestrator.NodeAgent.Journal;
 using Orchestrator.NodeAgent.Kubelet;
 using Orchestrator.NodeAgent.Logs;
-using Orchestrator.NodeAgent.Logs.History;
 using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Metrics;
 using Orchestrator.NodeAgent.Networking;
@@ -22,17 +20,14 @@ using Orchestrator.NodeAgent.Pods;
 using Orchestrator.NodeAgent.Pressure;
 using Orchestrator.NodeAgent.Probes;
 using Orchestrator.NodeAgent.Runtimes;
-using Orchestrator.NodeAgent.SelfTests;
 using Orchestrator.NodeAgent.Session;
 using Orchestrator.NodeAgent.Streams;
 using Orchestrator.NodeAgent.Supervision;
 using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.NodeAgent.Uplink;
 using Orchestrator.NodeAgent.Volumes;
-using Orchestrator.NodeAgent.Volumes.Backups;
 using Orchestrator.NodeAgent.Volumes.Csi;
 using Orchestrator.NodeAgent.Volumes.External;
-using Orchestrator.NodeAgent.Volumes.Moves;
 using Orchestrator.NodeAgent.Volumes.Replication;
 
 namespace Orchestrator.NodeAgent;
@@ -98,21 +93,22 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         ledger.Rescan();
         VolumeGuard guard = new(Path.Combine(data, "used-volumes"), volumes, contents, log) { Ledger = ledger };
         PodArchive archive = new(Path.Combine(data, "removed-pods"), places, new ArchiveLimits(), time, log);
-        NodeLogHistory history = new(options, places, archive, () => _restored.Task.Result.All().Select(runner => runner.Pod), time, log);
-        volumes.Directories.DropLogs = history.MakeRoomForVolumes;
         PodNetwork podNetwork = new(options, places, network, CniOf(options, home, places), policies, ports, withdrawals, services, upstream);
         PodVolumes podVolumes = new(options, volumes, guard, storage.Volumes, contents);
         PodImages podImages = new(options, places, images, repairs, contents, time, log);
         PodResizer resizer = new(options, runtime, SystemReserve.Allocatable(MachineResources.Capacity(options), options));
         TerminationMessages messages = new(places, time);
         ContainerBuilder builder = new(options, places, podImages, podNetwork, podVolumes, new PodDevices(devices, devicePlugins, options.CdiDirectories), messages);
+        using AgentHooks hooks = new();
         PodActions actions = new(runtime, podVolumes, podImages, resizer,
-            new SandboxSteps(options, places, runtime, podNetwork, podVolumes, resizer, contents, archive, history.Archiver),
-            new ContainerSteps(options, places, runtime, builder, fences, resizer, history.Archiver, time),
+            new SandboxSteps(options, places, runtime, podNetwork, podVolumes, resizer, contents, archive, hooks),
+            new ContainerSteps(options, places, runtime, builder, fences, resizer, hooks, time),
             new LifecycleSteps(runtime, podNetwork, podImages, new ProbeRunner(home, runtime, time), time),
             messages, contents);
         ReportBox reports = new();
         await using AgentPods pods = new(options, actions, fences, new VolumeHandover(contents, options.CgroupRoot), journal, reports, _supervisor, time, log);
+        AgentParts parts = new(options, pods, places, archive, runtime, images, repairs, network, policies, upstream, services, lease, volumes.Directories, guard, time, log);
+        foreach (var module in NodeModules.All) module.AddTo(parts, hooks);
         if (options.CniConfigurations is not null && await BridgedTraffic.FilterAsync(home, cancel) is { } unfiltered) LogUnfiltered(log, unfiltered);
         await RestoreNetworkAsync(network, cancel);
         await services.RestoreAsync(cancel);
@@ -123,40 +119,32 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
         var fencing = _supervisor.RunAsync("fence", fences.RunAsync, cancel);
         await RestorePoliciesAsync(policies, ports, pods, cancel);
         ContainerLogs logs = new(places, time);
-        using BuildService builds = new(options, images, repairs, network, policies, upstream, time, log);
         ClaimMeter claimMeter = new(options, pods, volumes, contents, log);
         VolumeUsageWatch volumeUsage = new(volumes.Directories, claimMeter.LocalVolumes, time, log);
         var claimUsage = () => volumeUsage.Latest.Concat(storage.Upkeep.Usage);
         DirectorySizes sizes = new(time, log);
         using KubeletApi kubeletApi = new(options, pods, new PodStorage(places, volumes, contents, claimUsage), sizes, _supervisor, time);
-        ClaimUsers users = new(() => pods.All().Select(runner => (runner.Pod, runner.Facts)), time);
-        var scratch = Path.Combine(options.RunDirectory, "restic");
-        VolumeBackups backups = new(volumes.Directories, users, runtime, scratch, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, time);
-        ReplicaCalls replicas = new(volumes.Directories, ledger, users, runtime, time);
-        VolumeCalls volumeCalls = new(volumes.Directories, guard, new VolumeTransfer(volumes.Directories, users, time), backups, replicas);
-        ImageVerification verification = new(images, () => pods.All().SelectMany(runner => podImages.CopiesOf(runner.Pod, runner.Facts)), () => builds.With(pods.ImagesInUse()));
-        CallServer calls = new(options, pods, images, logs, new RemovedPodCalls(pods, archive, logs, time), new LogHistoryCalls(history.Searcher, history.Purger), new ContainerExec(actions, new ContainerAccess(options, places, runtime, podVolumes, podImages)), new PodForward(home, places),
+        ImageVerification verification = new(images, () => pods.All().SelectMany(runner => podImages.CopiesOf(runner.Pod, runner.Facts)), () => hooks.KeepImages(pods.ImagesInUse()));
+        CallServer calls = new(options, pods, images, logs, new RemovedPodCalls(pods, archive, logs, time), new ContainerExec(actions, new ContainerAccess(options, places, runtime, podVolumes, podImages)), new PodForward(home, places),
             new VolumeDiscard(() => pods.All().Select(runner => runner.Pod), contents, volumes, guard),
-            volumeCalls, new BindMountBackups(backups, volumes.Directories, users, runtime, scratch, time), builds, verification, kubeletApi, log);
+            hooks, verification, kubeletApi, log);
         DriveInfo disk = new(options.ImageDirectory);
-        ImageGarbage garbage = new(images, () => builds.With(pods.ImagesInUse()),
+        ImageGarbage garbage = new(images, () => hooks.KeepImages(pods.ImagesInUse()),
             () => (int)(100 - (100 * disk.AvailableFreeSpace / Math.Max(1, disk.TotalSize))), options, time, log);
         DiskWatch diskWatch = new(options, claimMeter, reserve, time, log);
-        PressureWatch pressure = new(options, pods, places, volumes, ledger, garbage, diskWatch, time, log) { Cri = cri, DropLogs = history.Archiver.MakeRoom };
+        PressureWatch pressure = new(options, pods, places, volumes, ledger, garbage, diskWatch, time, log) { Cri = cri, DropLogs = hooks.DropLogs };
         Announcer announcer = new(home, options.LocalAddress, options.NodeName, () => services.InForce, services.Changes, lease, time, log);
         HealthCheckServer healthChecks = new(home, options.NodeName, () => services.InForce, services.Changes, time, log);
         PeerProbe peerProbe = new(home, () => options.CniConfigurations is null ? network.Current : null, network.Node, time, log);
         ControlPlaneSession session = new(options, pods, contents, network, reports, calls, services, withdrawals,
             new Meter(options, time, claimUsage), pressure, lease, fences,
             storage.Upkeep.Report, () => ledger.Latest, peerProbe, devices, _supervisor, time, log);
-        Dictionary<string, Func<CancellationToken, Task>> loops = new(cri?.Loops ?? [])
+        Dictionary<string, Func<CancellationToken, Task>> loops = new([.. cri?.Loops ?? [], .. hooks.Loops])
         {
             ["session"] = session.RunAsync,
             ["peer probe"] = peerProbe.RunAsync,
             ["WireGuard"] = token => mesh.RunAsync(() => peerProbe.Unreachable.Select(peer => peer.Name), () => lease.Remaining > TimeSpan.Zero, network.MendAsync, token),
             ["volume usage"] = volumeUsage.RunAsync,
-            ["snapshot space"] = replicas.GuardSpaceAsync,
-            ["build cleanup"] = builds.RunAsync,
             ["health check port"] = healthChecks.RunAsync,
             ["volume ledger"] = ledger.RunAsync,
             ["plugin registration"] = token => storage.Plugins.RunAsync(pods.ContentChanged, token),
@@ -173,13 +161,10 @@ public sealed partial class NodeAgentService(NodeAgentOptions options, ILogger<N
             ["disk usage"] = diskWatch.RunAsync,
             ["directory size"] = sizes.RunAsync,
             ["log link"] = token => logLinks.RunAsync(() => pods.All().Select(runner => (runner.Pod, runner.Facts)), token),
-            ["log history"] = token => history.Archiver.RunAsync(() => pods.All().Select(runner => (runner.Pod, runner.Facts)), token),
             ["pod archive"] = archive.RunAsync,
             ["address announcement"] = announcer.RunAsync,
             ["network policy"] = token => policies.RunAsync(() => pods.All().Select(runner => runner.Pod), token),
         };
-        if (history.Exporter() is { } exporter) loops["log export"] = exporter.RunAsync;
-        if (options.RunsSelfTests) loops["self-test"] = new NodeSelfTests(options, pods, places, network, services, lease, time).RunAsync;
         if (options.KubeletPort is { } port) loops["kubelet port"] = new KubeletPort(options, port, kubeletApi, () => session.Client, time, log).RunAsync;
         try
         {

@@ -4,7 +4,6 @@ using Google.Protobuf;
 using Grpc.Core;
 using Orchestrator.Contracts;
 using Orchestrator.Model;
-using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 
 namespace Orchestrator.Store;

@@ -10,6 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Admission;
+using Orchestrator.ApiServer.Certificates;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.ApiServer.Nodes;
 using Orchestrator.ApiServer.Pipeline;
@@ -78,7 +79,8 @@ sealed class TestApiServer : IAsyncDisposable
             .AddSingleton<FakeNode>()
             .AddSingleton<INodeGateway>(services => services.GetRequiredService<FakeNode>())
             .AddSingleton<IClusterMetrics>(services => services.GetRequiredService<FakeNode>())
-            .AddApiServer(new ApiServerOptions("s1", "0.0.0"));
+            .AddApiServer(new ApiServerOptions("s1", "0.0.0"))
+            .AddCertificateApi();
         configure?.Invoke(builder.Services);
         var app = builder.Build();
         app.UseKubernetesApi();

@@ -8,7 +8,7 @@ public sealed class TimingRuleTests
 {
     const string FailureDetection =
         @"^src/(Store/(Raft/|StoreOptions|ClusterStore\.(Read|Write))|Reconcile/Nodes/|Ingress/Feed/RouteFeed"
-        + "|ControlPlane/(Nodes/|Network/|Servers/Vip|Alerts/ServerProbes)|ServerCore/(Peering/|ControlPlaneOptions)"
+        + "|ControlPlane/(Nodes/|Network/|Servers/Vip|Servers/ServerProbes)|ServerCore/(Peering/|ControlPlaneOptions)"
         + "|NodeAgent/(Session/|Uplink/|Members/MemberClient|Pods/PodFences|Networking/Vip/VipHolder)"
         + "|Contracts/(SessionPatience|GrpcHandler)|NodeHost/Hosting/StarvationGuard"
         + "|Daemon/Server/(ServerRole|ServerSettings|StoreMembership|TcpKeepAlive))";

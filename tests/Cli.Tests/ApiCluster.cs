@@ -11,6 +11,7 @@ using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiServer;
 using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Admission;
+using Orchestrator.ApiServer.Certificates;
 using Orchestrator.ApiServer.Documents;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.ApiServer.Nodes;
@@ -54,6 +55,7 @@ sealed class ApiCluster : IAsyncDisposable
             .AddSingleton<INodeGateway>(node)
             .AddSingleton<IClusterMetrics>(node)
             .AddApiServer(new ApiServerOptions("s1", "0.0.0"))
+            .AddCertificateApi()
             .AddGrpc();
         var app = builder.Build();
         app.Use(

@@ -1,3 +1,4 @@
+using Orchestrator.Cli.Commands;
 using Orchestrator.Cli.Commands.Applications.Compose;
 using Orchestrator.Cli.Commands.Applications.Images;
 using Orchestrator.Compose.Conversion;

@@ -1,9 +1,7 @@
 using Orchestrator.Cli.Commands.Applications.Images;
-using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Native;
 using Orchestrator.Contracts;
 using Orchestrator.Dockerfiles.Paths;
-using Orchestrator.Dockerfiles.Planning;
 using Orchestrator.Provisioning;
 
 namespace Orchestrator.Cli.Tests;

@@ -7,7 +7,6 @@ using Orchestrator.ControlPlane.Servers;
 using Orchestrator.Ingress;
 using Orchestrator.Ingress.Feed;
 using Orchestrator.Model.History;
-using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.NodeAgent.Journal;
 using Orchestrator.ServerCore;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Orchestrator.Cli.Commands.Applications.Compose;
+using Orchestrator.Cli.Commands;
 using Orchestrator.Compose.Loading;
 using Orchestrator.Testing;
 

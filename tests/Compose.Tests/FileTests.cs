@@ -1,6 +1,6 @@
 using System.Text;
 using Orchestrator.Compose.Conversion;
-using Orchestrator.Compose.Files;
+using Orchestrator.Manifests.Files;
 using Orchestrator.Testing.Kubernetes;
 
 namespace Orchestrator.Compose.Tests;

@@ -1,4 +1,4 @@
-using Orchestrator.Cli.Commands.Applications.Compose;
+using Orchestrator.Cli.Commands;
 using Orchestrator.Compose.Conversion;
 using Orchestrator.Compose.Deploy;
 using Orchestrator.Compose.Files;

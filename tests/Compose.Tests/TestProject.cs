@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using Orchestrator.Cli.Commands.Applications.Compose;
+using Orchestrator.Cli.Commands;
 using Orchestrator.Compose.Conversion;
 using Orchestrator.Compose.Loading;
 using Orchestrator.Testing;

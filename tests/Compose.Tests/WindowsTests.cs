@@ -1,7 +1,7 @@
-using Orchestrator.Cli.Commands.Applications.Compose;
+using Orchestrator.Cli.Commands;
 using Orchestrator.Compose.Conversion;
-using Orchestrator.Compose.Files;
 using Orchestrator.Compose.Loading;
+using Orchestrator.Manifests.Files;
 
 namespace Orchestrator.Compose.Tests;
 

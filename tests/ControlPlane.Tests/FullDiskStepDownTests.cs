@@ -1,4 +1,3 @@
-using Orchestrator.ControlPlane.Alerts;
 using Orchestrator.ControlPlane.Servers;
 
 namespace Orchestrator.ControlPlane.Tests;

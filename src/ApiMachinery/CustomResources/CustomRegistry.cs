@@ -1,6 +1,5 @@
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.Model.Meta;
-using Orchestrator.Model.State;
 
 namespace Orchestrator.ApiMachinery.CustomResources;
 

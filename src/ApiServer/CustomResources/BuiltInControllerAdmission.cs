@@ -1,4 +1,3 @@
-using Orchestrator.ApiMachinery.CustomResources;
 using Orchestrator.ApiMachinery.Schemas;
 using Orchestrator.ApiServer.Admission;
 using Orchestrator.Manifests;

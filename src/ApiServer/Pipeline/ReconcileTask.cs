@@ -1,5 +1,4 @@
 using Orchestrator.Contracts.Time;
-using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile;
 using Orchestrator.Store;

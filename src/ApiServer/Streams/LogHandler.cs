@@ -43,7 +43,7 @@ sealed class LogHandler(ClusterStore store, INodeGateway nodes) : IRestHandler
         }
     }
 
-    async Task RespondAsync(NodeCall call, RestRequest request, bool follows, long limit)
+    static async Task RespondAsync(NodeCall call, RestRequest request, bool follows, long limit)
     {
         var (http, token) = (request.Http, request.Token);
         using var reading = CancellationTokenSource.CreateLinkedTokenSource(token);
@@ -84,7 +84,7 @@ sealed class LogHandler(ClusterStore store, INodeGateway nodes) : IRestHandler
         }
     }
 
-    LogsRequest OptionsOf(RestRequest request)
+    static LogsRequest OptionsOf(RestRequest request)
     {
         var options = new LogsRequest
         {

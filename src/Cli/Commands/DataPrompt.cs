@@ -81,21 +81,9 @@ static class DataPrompt
         CancellationToken token
     )
     {
-        PlanDeleteRequest request = new()
-        {
-            Orphan = orphan,
-            Objects =
-            {
-                keys.Select(key => new ObjectName
-                {
-                    Kind = key.Kind,
-                    Namespace = key.Namespace,
-                    Name = key.Name,
-                }),
-            },
-        };
-        return (
-            await cluster.AskInventoryAsync(client => client.PlanDeleteAsync(request, cancellationToken: token))
-        ).Effects;
+        List<string> losses = [];
+        foreach (var volumes in CliModules.All.OfType<IVolumeCare>())
+            losses.AddRange(await volumes.LossesAsync(cluster, keys, orphan, token));
+        return losses;
     }
 }

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Manifests;
-using Orchestrator.Manifests.Checking;
 
 namespace Orchestrator.Cli.Commands;
 

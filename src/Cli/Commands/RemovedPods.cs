@@ -1,4 +1,3 @@
-using Grpc.Core;
 using Orchestrator.Cli.Commands.Objects;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;

@@ -46,6 +46,9 @@ sealed class ClusterConnection(IReadOnlyList<Uri> servers, Credential? credentia
     /// <exception cref="CliException">No server answers.</exception>
     public Task<T> MaintainAsync<T>(Func<Maintenance.MaintenanceClient, Task<T>> ask) => FirstAsync(server => ask(MaintenanceAt(server)));
 
+    /// <summary>The same for the service of a module.</summary>
+    public Task<T> CallAsync<T>(Func<ChannelBase, Task<T>> call) => FirstAsync(server => call(At(server)));
+
     /// <summary>One server and no other.</summary>
     public Maintenance.MaintenanceClient MaintenanceAt(Uri server) => new(At(server));
 
@@ -53,44 +56,9 @@ sealed class ClusterConnection(IReadOnlyList<Uri> servers, Credential? credentia
     /// <exception cref="CliException">No server answers.</exception>
     public Task<T> AskPlannerAsync<T>(Func<Planner.PlannerClient, Task<T>> ask) => FirstAsync(server => ask(new Planner.PlannerClient(At(server))));
 
-    public Task<RisksReply> AssessRisksAsync(RisksRequest request, CancellationToken token) => FirstAsync(server => new Risks.RisksClient(At(server)).AssessAsync(request, cancellationToken: token).ResponseAsync);
-
-    /// <summary>The same of whole-cluster backups.</summary>
-    public Task<T> AskBackupsAsync<T>(Func<ClusterBackups.ClusterBackupsClient, AsyncUnaryCall<T>> ask) => FirstAsync(server => ask(new ClusterBackups.ClusterBackupsClient(At(server))).ResponseAsync);
-
-    public Task<T> AskBackupContentsAsync<T>(Func<BackupContents.BackupContentsClient, Task<T>> ask) =>
-        FirstAsync(server => ask(new BackupContents.BackupContentsClient(At(server))));
-
-    public Task<T> AskObservabilityAsync<T>(Func<Observability.ObservabilityClient, AsyncUnaryCall<T>> ask) =>
-        FirstAsync(server => ask(new(At(server))).ResponseAsync);
-
-    public Task<AsyncServerStreamingCall<LogBatch>> SearchLogsAsync(LogSearch search, CancellationToken token) =>
-        FirstAsync(async server =>
-        {
-            var call = new Observability.ObservabilityClient(At(server)).SearchLogs(search, cancellationToken: token);
-            await call.ResponseHeadersAsync;
-            ThrowIfRefused(call.GetStatus);
-            return call;
-        });
-
-    public Task<T> AskAlertingAsync<T>(Func<Alerting.AlertingClient, AsyncUnaryCall<T>> ask) =>
-        FirstAsync(server => ask(new Alerting.AlertingClient(At(server))).ResponseAsync);
-
     /// <summary>The same of who may come in.</summary>
     /// <exception cref="CliException">No server answers.</exception>
     public Task<T> AskAccessAsync<T>(Func<Access.AccessClient, Task<T>> ask) => FirstAsync(server => ask(new Access.AccessClient(At(server))));
-
-    /// <summary>The same of the cluster's registry.</summary>
-    /// <exception cref="CliException">No server answers.</exception>
-    public Task<T> AskRegistryAsync<T>(Func<ImageRegistry.ImageRegistryClient, Task<T>> ask) =>
-        FirstAsync(server => ask(new ImageRegistry.ImageRegistryClient(At(server))));
-
-    /// <summary>The same of what nodes know about volumes.</summary>
-    public Task<T> AskVolumeDataAsync<T>(Func<VolumeData.VolumeDataClient, Task<T>> ask) =>
-        FirstAsync(server => ask(new VolumeData.VolumeDataClient(At(server))));
-
-    public Task<T> AskInventoryAsync<T>(Func<VolumeInventory.VolumeInventoryClient, AsyncUnaryCall<T>> ask) =>
-        FirstAsync(server => ask(new VolumeInventory.VolumeInventoryClient(At(server))).ResponseAsync);
 
     public Task<T> AskCertificatesAsync<T>(Func<Certificates.CertificatesClient, AsyncUnaryCall<T>> ask) =>
         FirstAsync(server => ask(new Certificates.CertificatesClient(At(server))).ResponseAsync);
@@ -169,18 +137,8 @@ sealed class ClusterConnection(IReadOnlyList<Uri> servers, Credential? credentia
         return call;
     });
 
-    /// <summary>The same for an image build.</summary>
-    public Task<AsyncDuplexStreamingCall<BuildRequest, BuildReply>> OpenBuildAsync(CancellationToken token) =>
-        FirstAsync(async server =>
-        {
-            var call = new Builds.BuildsClient(At(server)).Build(cancellationToken: token);
-            await call.ResponseHeadersAsync;
-            ThrowIfRefused(call.GetStatus);
-            return call;
-        });
-
     // A refusal before the first answer comes with the headers, which say nothing of it by themselves.
-    static void ThrowIfRefused(Func<Status> statusOf)
+    public static void ThrowIfRefused(Func<Status> statusOf)
     {
         Status status;
         try

@@ -1,4 +1,3 @@
-using Grpc.Core;
 using Orchestrator.ApiMachinery.CustomResources;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.Contracts;

@@ -1,6 +1,5 @@
 using Grpc.Core;
 using Orchestrator.ApiMachinery.Registry;
-using Orchestrator.Contracts;
 
 namespace Orchestrator.Cli.Connection;
 

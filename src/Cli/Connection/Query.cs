@@ -1,12 +1,7 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Grpc.Core;
-using Orchestrator.ApiMachinery.Decoding;
-using Orchestrator.ApiMachinery.Defaulting;
 using Orchestrator.ApiMachinery.Registry;
-using Orchestrator.ApiMachinery.Selectors;
 using Orchestrator.Contracts;
-using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Services;

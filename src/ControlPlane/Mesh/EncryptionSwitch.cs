@@ -1,6 +1,5 @@
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
-using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;

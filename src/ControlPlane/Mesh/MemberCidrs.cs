@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Sockets;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
-using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Nodes;

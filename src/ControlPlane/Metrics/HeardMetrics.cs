@@ -2,12 +2,11 @@ using System.Collections.Concurrent;
 using Orchestrator.Contracts;
 using Orchestrator.ServerCore;
 using Orchestrator.Store;
-using Orchestrator.Volumes.Replication;
 
 namespace Orchestrator.ControlPlane.Metrics;
 
 /// <summary>The latest metrics of those whose streams this server holds. What is old says nothing of now, and is forgotten.</summary>
-sealed class HeardMetrics(ClusterStore store, ControlPlaneOptions options, TimeProvider clock, ReplicationStatus? replication = null)
+sealed class HeardMetrics(ClusterStore store, ControlPlaneOptions options, TimeProvider clock, IReplicaReports? replication = null)
 {
     /// <summary>Three times what passes between two of them, and some room.</summary>
     static readonly TimeSpan Useful = TimeSpan.FromSeconds(20);

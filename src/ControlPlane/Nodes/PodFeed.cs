@@ -11,7 +11,6 @@ using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Policies;
 using Orchestrator.Reconcile.Volumes;
 using Orchestrator.Store;
-using Orchestrator.Volumes.Backups;
 
 namespace Orchestrator.ControlPlane.Nodes;
 
@@ -67,7 +66,7 @@ sealed class PodFeed(ClusterStore store, PodTokens tokens, string node, ChannelW
             var contents = ContentsOf(references.Select(key => gated.Find(state, key)).Concat(tokens.Storage.Tokens(state, placed)));
             if (!contents.Equals(_contents)) await outgoing.WriteAsync(new ServerMessage { Contents = contents }, token);
             _contents = contents;
-            if (_pods.Next(state.Revision, tokens.AddTo(state, SavedMount.Guard(state, placed, references))) is { } pods)
+            if (_pods.Next(state.Revision, tokens.AddTo(state, ServerModules.All.Aggregate(placed, (pods, module) => module.Guard(state, pods, references)))) is { } pods)
             {
                 pods.Policies = NewestPolicy(state, placed);
                 pods.Services = NewestService(state, placed.Where(pod => pod.Status.Phase == PodPhase.Pending));

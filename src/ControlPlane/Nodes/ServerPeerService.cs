@@ -4,7 +4,6 @@ using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Metrics;
 using Orchestrator.ControlPlane.Network;
-using Orchestrator.ControlPlane.Telemetry;
 using Orchestrator.Reconcile.Nodes;
 using Orchestrator.ServerCore.Security;
 using Orchestrator.Store;
@@ -12,8 +11,10 @@ using Orchestrator.Store;
 namespace Orchestrator.ControlPlane.Nodes;
 
 /// <summary>What servers ask of each other: the store's part, and calls to the nodes whose sessions are held here.</summary>
-sealed class ServerPeerService(ClusterStore store, NodeCalls calls, NodeLeases leases, HeardMetrics metrics, ClusterOutcomes outcomes, Followers followers, TelemetryPeers telemetry) : PeerService(store)
+sealed class ServerPeerService(ClusterStore store, NodeCalls calls, NodeLeases leases, HeardMetrics metrics, ClusterOutcomes outcomes, Followers followers, ITelemetryPeer? telemetry = null) : PeerService(store)
 {
+    ITelemetryPeer Telemetry => telemetry ?? throw new RpcException(new Status(StatusCode.Unimplemented, "this server keeps no telemetry"));
+
     public override Task<AppliedReply> Applied(AppliedRequest request, ServerCallContext context) => followers.AppliedAsync(request.Revision, context.CancellationToken, request.IngressesOnly);
 
     public override Task<LeasesReceived> ReportLeases(LeaseReport request, ServerCallContext context)
@@ -31,17 +32,17 @@ sealed class ServerPeerService(ClusterStore store, NodeCalls calls, NodeLeases l
 
     public override Task<OutcomeReport> Outcomes(OutcomesRequest request, ServerCallContext context) => outcomes.LocalAsync(request.RunTests, context.CancellationToken);
 
-    public override Task<MinuteReport> Minute(MinuteRequest request, ServerCallContext context) => Task.FromResult(telemetry.Minute(request.Minute));
+    public override Task<MinuteReport> Minute(MinuteRequest request, ServerCallContext context) => Task.FromResult(Telemetry.Minute(request.Minute));
 
     public override Task SyncMetrics(MetricsSyncRequest request, IServerStreamWriter<MetricsBatch> responseStream, ServerCallContext context) =>
-        TelemetryWork.StreamAsync(telemetry.NewerMetrics(request), responseStream, context.CancellationToken);
+        Telemetry.SendAsync(request, responseStream, context.CancellationToken);
 
     public override Task SyncIncidents(IncidentSyncRequest request, IServerStreamWriter<IncidentBatch> responseStream, ServerCallContext context) =>
-        TelemetryWork.StreamAsync(telemetry.NewerIncidents(request.SinceMilliseconds), responseStream, context.CancellationToken);
+        Telemetry.SendAsync(request, responseStream, context.CancellationToken);
 
     public override async Task<IncidentsStored> StoreIncidents(IncidentBatch request, ServerCallContext context)
     {
-        await TelemetryWork.RunAsync(() => telemetry.Store(request));
+        await Telemetry.StoreAsync(request);
         return new();
     }
 

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using Orchestrator.ApiServer.Pipeline;
-using Orchestrator.ControlPlane.Alerts;
 using Orchestrator.Model.State;
 using Orchestrator.Store;
 

@@ -6,10 +6,10 @@ using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Workloads;
-using Orchestrator.Registry;
 using Orchestrator.Store;
 using Orchestrator.Store.Archive;
 
@@ -27,7 +27,7 @@ public static class HistoryPolicy
     {
         var subject = change.Before ?? change.After;
         if (subject is Record) // a rollback pins images by the tags of that time; no other record is read in the past
-            return RegistryEntry.From(subject) is TagEntry
+            return subject.Name.StartsWith(ImagePlatforms.TagPrefix, StringComparison.Ordinal)
                 ? new(HistoryTier.Automation, ChangeClass.AllNamespaces, ReplacesImages: change.Before is not null)
                 : null;
         var home = subject switch
@@ -93,5 +93,5 @@ public static class HistoryPolicy
         && before.All(each => each.Key == LeaderAnnotation || after.GetValueOrDefault(each.Key) == each.Value);
 
     static IEnumerable<string?> ImagesOf(Resource? resource) =>
-        resource is null ? [] : ImageUsage.SpecOf(resource)?.Images().Select(each => each.Name) ?? [];
+        resource is null ? [] : WorkloadTraits.PodSpecOf(resource)?.Images().Select(each => each.Name) ?? [];
 }

@@ -4,7 +4,6 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts;
-using Orchestrator.Registry;
 using Orchestrator.ServerCore.Security;
 
 namespace Orchestrator.ControlPlane.Servers;
@@ -18,13 +17,14 @@ sealed partial class MaintenanceService
     {
         var token = context.CancellationToken;
 
-        // An earlier orch sends no key and saves one file, which must be enough to restore.
+        // Without a key, the one file must be enough to restore.
         var key = request.Key.IsEmpty ? null : KeyExchange.KeyOf(request.Key);
-        using var held = request.IncludeImages ? images.HoldFiles() : null;
+        var included = request.IncludeImages ? images : null;
+        using var held = included?.HoldFiles();
         using var backup = await RpcErrors.Translated(() => store.ExportAsync(key, token, ClusterIdentity.Attach(gate.Credentials, key, clock.GetUtcNow())));
         if (backup.Encrypted && key is null) KeyIncluded();
-        await using var content = request.IncludeImages
-            ? await RpcErrors.Translated(() => images.OpenAsync(backup, token))
+        await using var content = included is not null
+            ? await RpcErrors.Translated(() => included.OpenAsync(backup, token))
             : backup.Content;
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var buffer = new byte[PartBytes];
@@ -36,10 +36,10 @@ sealed partial class MaintenanceService
         }
 
         var summary = new BackupSummary { Revision = backup.Revision, Objects = backup.Objects, Encrypted = backup.Encrypted, Sha256 = ByteString.CopyFrom(hash.GetHashAndReset()) };
-        (summary.Images, summary.ImagesIncluded) = (new RegistryIndex(backup.State).Tags().Count(), request.IncludeImages);
+        (summary.Images, summary.ImagesIncluded) = (images?.CountTags(backup.State) ?? 0, included is not null);
         await responseStream.WriteAsync(new BackupPart { Summary = summary }, token);
     }
 
-    [LoggerMessage(2405, LogLevel.Warning, "A backup includes its own key, so anyone who has the file can read its Secrets: the client is an earlier orch, or passed --include-key")]
+    [LoggerMessage(2405, LogLevel.Warning, "A backup includes its own key, so anyone who has the file can read its Secrets: the client passed --include-key")]
     partial void KeyIncluded();
 }

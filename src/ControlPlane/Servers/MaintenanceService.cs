@@ -6,7 +6,6 @@ using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
-using Orchestrator.Registry;
 using Orchestrator.ServerCore;
 using Orchestrator.ServerCore.Peering;
 using Orchestrator.ServerCore.Security;
@@ -17,7 +16,7 @@ namespace Orchestrator.ControlPlane.Servers;
 /// <summary>The servers themselves: how they are, who takes part, and the backup of what they hold.</summary>
 sealed partial class MaintenanceService(
     ClusterStore store, PeerClients peers, ControlPlaneOptions options, TimeProvider clock, ILogger<MaintenanceService> log,
-    BlobReplicas replicas, RegistryBackup images, Gate gate, VipMonitor? vip = null) : Maintenance.MaintenanceBase
+    Gate gate, IStoredImages? images = null, VipMonitor? vip = null) : Maintenance.MaintenanceBase
 {
     public override Task<ServerStatus> Status(StatusRequest request, ServerCallContext context)
     {
@@ -85,7 +84,7 @@ sealed partial class MaintenanceService(
         if (info.Votes(store))
         {
             await CheckMajorityWithoutAsync(state, info, context.CancellationToken);
-            if (await replicas.CountOnlyOnAsync(info, new(state), context.CancellationToken) is > 0 and var blobs)
+            if (images is not null && await images.CountOnlyOnAsync(info, state, context.CancellationToken) is > 0 and var blobs)
                 throw Refused($"server {info.Name} has the only copy of {blobs} image blobs; the others are copying "
                     + "them, so try again in a moment. If their disks are full, `orch image prune` first");
             await ChangeAsync(info, add: false, context.CancellationToken);

@@ -1,6 +1,6 @@
 using Orchestrator.Contracts;
-using Orchestrator.Diagnosis;
 using Orchestrator.Model.Nodes;
+using Orchestrator.Model.Outcomes;
 using Orchestrator.Model.State;
 using Orchestrator.ServerCore.Peering;
 
@@ -18,7 +18,7 @@ static class VipProblems
         if (status is { Holder: "", Failure: "" } or { Holder: "", Peers.Count: > 0 })
             yield return $"no server holds the virtual IP {vip}; see the servers' logs";
         foreach (var server in status?.Unreachable ?? [])
-            yield return $"{server.Name}{ServerFindings.Blocked} on TCP {string.Join(", ", server.Ports)}, so the virtual IP {vip} goes to another server; check its firewall";
+            yield return $"{server.Name}{DependencyChecks.ServerBlocked} on TCP {string.Join(", ", server.Ports)}, so the virtual IP {vip} goes to another server; check its firewall";
 
         var servers = ServerInfo.All(state).Where(server => server.Vip is not null).ToList();
         if (servers.DistinctBy(server => server.Vip?.Address).Count() > 1)

@@ -8,7 +8,6 @@ using Orchestrator.Contracts.Security;
 using Orchestrator.ControlPlane;
 using Orchestrator.ControlPlane.Nodes.Silo;
 using Orchestrator.ControlPlane.Servers;
-using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.NodeHost.Edge;
 using Orchestrator.NodeHost.Hosting;

@@ -11,6 +11,9 @@ public sealed record Node() : Resource<NodeSpec, NodeStatus>("v1", KindName)
 {
     public const string KindName = "Node";
 
+    /// <summary>On a node that a reboot has cordoned, and will uncordon.</summary>
+    public const string RebootCordonAnnotation = "node.orchestrator/cordoned-for-reboot";
+
     /// <summary>The label of nodes that take requests from outside.</summary>
     public const string IngressRole = "node-role.kubernetes.io/ingress";
 

@@ -3,6 +3,9 @@ namespace Orchestrator.Model.Outcomes;
 /// <summary>What we call or repeat. Different releases exchange these names.</summary>
 public static class DependencyChecks
 {
+    /// <summary>Follows a server's name, in what its peers report about it.</summary>
+    public const string ServerBlocked = " accepts no connections from other servers";
+
     /// <summary>Real use. The target is a host.</summary>
     public const string ImageRegistry = "image-registry",
         RegistryMirror = "registry-mirror",

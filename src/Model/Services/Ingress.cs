@@ -106,6 +106,8 @@ public sealed record IngressStatus : Extensible
     /// <summary>The condition that says whether all of it is served, and what is not.</summary>
     public const string Served = "Served";
 
+    public const string CertificateReady = "CertificateReady";
+
     public LoadBalancerStatus LoadBalancer { get; init => field = value ?? new(); } = new();
 
     [MergeKey("type")]

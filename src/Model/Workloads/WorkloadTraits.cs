@@ -76,4 +76,14 @@ public static class WorkloadTraits
                 var other => $"{origin}; annotation {annotation}={other} is neither true nor false",
             };
     }
+
+    /// <summary>Also of a pod, a CronJob and a revision.</summary>
+    public static PodSpec? PodSpecOf(Resource resource) =>
+        resource switch
+        {
+            Pod pod => pod.Spec,
+            CronJob cron => cron.Spec.JobTemplate.Spec.Template.Spec,
+            ControllerRevision revision => revision.Data.Spec.Template.Spec,
+            _ => TemplateOf(resource)?.Spec,
+        };
 }

@@ -2,7 +2,6 @@ using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
-using Orchestrator.NodeAgent.Builds;
 using Orchestrator.NodeAgent.Images;
 using Orchestrator.NodeAgent.Kubelet;
 using Orchestrator.NodeAgent.Networking;
@@ -18,8 +17,8 @@ namespace Orchestrator.NodeAgent.Session;
 /// Answers what servers ask of this node, each on a stream of its own that the agent opens: a container's log, a command in
 /// it, a connection to its pod, the import of an image, the end of a volume.
 /// </summary>
-sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageStore images, ContainerLogs logs, RemovedPodCalls removed, LogHistoryCalls history, ContainerExec exec, PodForward forward, VolumeDiscard discard,
-    VolumeCalls volumes, Volumes.Backups.BindMountBackups mounts, BuildService builds, ImageVerification verification, KubeletApi kubelet, ILogger log)
+sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageStore images, ContainerLogs logs, RemovedPodCalls removed, ContainerExec exec, PodForward forward, VolumeDiscard discard,
+    AgentHooks hooks, ImageVerification verification, KubeletApi kubelet, ILogger log)
 {
     // One frame; a log line in pieces is put together by whoever shows it.
     const int FrameBytes = 64 * 1024;
@@ -80,8 +79,6 @@ sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageS
         Call.RequestOneofCase.Logs => LogsAsync(asker, call.Logs, gone => logs.ReadAsync(Find(call.Logs.Namespace, call.Logs.Pod), call.Logs, gone), cancel),
         Call.RequestOneofCase.RemovedPodLogs => LogsAsync(asker, call.RemovedPodLogs, gone => removed.ReadAsync(call.RemovedPodLogs, gone), cancel),
         Call.RequestOneofCase.RemovedPodStatuses => StatusesAsync(asker, call.RemovedPodStatuses, cancel),
-        Call.RequestOneofCase.SearchLogs => history.SearchAsync(asker, call.SearchLogs, cancel),
-        Call.RequestOneofCase.PurgeLogs => history.PurgeAsync(asker, call.PurgeLogs, cancel),
         Call.RequestOneofCase.HeldPorts => HeldPortsAsync(asker, call.HeldPorts, cancel),
         Call.RequestOneofCase.ImportImage => ImportAsync(asker, call.ImportImage, cancel),
         Call.RequestOneofCase.VerifyImages => VerifyAsync(asker, call.VerifyImages, cancel),
@@ -90,17 +87,8 @@ sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageS
         Call.RequestOneofCase.Forward => forward.ServeAsync(asker, Find(call.Forward.Namespace, call.Forward.Pod), call.Forward, cancel),
         Call.RequestOneofCase.DiscardVolume => discard.ServeAsync(call.DiscardVolume, cancel),
         Call.RequestOneofCase.IdentifyVolumes => discard.ServeAsync(call.IdentifyVolumes, cancel),
-        Call.RequestOneofCase.Build => builds.ServeAsync(asker, cancel),
-        Call.RequestOneofCase.Volume => volumes.ServeAsync(
-            call.Volume,
-            new VolumeChannel(data => asker.SendAsync(new Frame { Data = data }, cancel), asker.ReceiveAsync(cancel)),
-            cancel),
-        Call.RequestOneofCase.BindMount => mounts.ServeAsync(
-            call.BindMount,
-            new VolumeChannel(data => asker.SendAsync(new Frame { Data = data }, cancel), asker.ReceiveAsync(cancel)),
-            cancel),
         Call.RequestOneofCase.Kubelet => KubeletAsync(asker, call.Kubelet, cancel),
-        Call.RequestOneofCase.None => throw new NotSupportedException("this agent's version does not support the request; upgrade it"),
+        _ => hooks.Calls.TryGetValue(call.RequestCase, out var serve) ? serve(asker, call, cancel) : throw new NotSupportedException("this agent's version does not support the request; upgrade it"),
     };
 
     PodRunner Find(string @namespace, string pod) => pods.Find(@namespace, pod) ?? throw new FileNotFoundException($"pod {@namespace}/{pod} is not on this node");

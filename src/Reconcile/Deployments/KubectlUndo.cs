@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Orchestrator.Model;
-using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Workloads;

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Workloads;

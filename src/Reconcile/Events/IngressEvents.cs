@@ -1,6 +1,5 @@
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Services;
-using Orchestrator.Reconcile.Certificates;
 
 namespace Orchestrator.Reconcile.Events;
 
@@ -11,7 +10,7 @@ static class IngressEvents
     {
         if (Changed(IngressStatus.Served) is { Status: ConditionStatus.False } unserved)
             yield return Occurrence.Warning(ingress, "ingress-controller", "NotServed", unserved.Message ?? "");
-        if (Changed(CertificateConditions.Ready) is not { Reason: not "Pending" } certificate)
+        if (Changed(IngressStatus.CertificateReady) is not { Reason: not "Pending" } certificate)
             yield break;
         yield return certificate.Status == ConditionStatus.True
             ? Occurrence.Normal(ingress, "certificates", "CertificateIssued", certificate.Message ?? "")

@@ -1,7 +1,6 @@
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
-using Orchestrator.Reconcile.Certificates;
 
 namespace Orchestrator.Reconcile.Routes;
 
@@ -44,7 +43,10 @@ sealed class GroupRoutes
                 (RankedCertificate[])
                     [
                         .. Ranked(RouteCertificates.Of(state, ingress, aliases[ingress.Key]), CertificateRank.Own),
-                        .. Ranked(PreviewWildcard.Of(state, ingress), CertificateRank.Preview),
+                        .. Ranked(
+                            LogicModules.All.SelectMany(module => module.SharedCertificates(state, ingress)),
+                            CertificateRank.Preview
+                        ),
                     ]
         );
     }

@@ -3,7 +3,6 @@ using Orchestrator.Model.Meta;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.Services.Nginx;
 using Orchestrator.Model.State;
-using Orchestrator.Reconcile.Certificates;
 
 namespace Orchestrator.Reconcile.Routes;
 
@@ -90,7 +89,7 @@ public static class IngressReconciler
 
     static IEnumerable<string> WithoutCertificate(ClusterState state, Ingress ingress) =>
         from tls in ingress.Spec.Tls
-        where tls.SecretName.Length > 0 && !PreviewWildcard.Of(state, ingress).Any()
+        where tls.SecretName.Length > 0 && !LogicModules.All.SelectMany(module => module.SharedCertificates(state, ingress)).Any()
         let secret = state.Find<Secret>(Secret.KindName, ingress.Namespace, tls.SecretName)
         where secret is null || !RouteCertificates.IsCertificate(secret)
         select secret is null ? $"there is no secret {tls.SecretName} with a certificate" : $"secret {tls.SecretName} has no {SecretTypes.TlsChain} and {SecretTypes.TlsKey}";

@@ -6,7 +6,6 @@ using Orchestrator.ApiServer.Grpc;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.ApiServer.Rbac;
 using Orchestrator.Contracts;
-using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.ServerCore.Peering;
 

@@ -25,7 +25,8 @@ sealed class GrpcAuthorization(
 {
     const string StatusHeader = "grpc-status";
 
-    public void Protect(EndpointBuilder endpoint)
+    /// <param name="ruleFor">By the names of service and method.</param>
+    public void Protect(EndpointBuilder endpoint, Func<string, string, GrpcRule?> ruleFor)
     {
         // The other endpoints only respond that a method is unknown.
         if (
@@ -33,7 +34,7 @@ sealed class GrpcAuthorization(
             || endpoint.Metadata.OfType<GrpcMethodMetadata>().FirstOrDefault()?.Method is not { } method
         )
             return;
-        var rule = GrpcRules.For(method.ServiceName.Split('.')[^1], method.Name);
+        var rule = ruleFor(method.ServiceName.Split('.')[^1], method.Name);
         endpoint.RequestDelegate = http =>
         {
             // The cluster's own traffic is not audited.

@@ -6,9 +6,17 @@ namespace Orchestrator.ServerCore.Security;
 /// <summary>Who may call a gRPC method.</summary>
 /// <param name="Callers">Empty for anyone, also without a credential.</param>
 /// <param name="Needs">What RBAC must allow a user before the method runs.</param>
-sealed record GrpcRule(Purpose[] Callers, RequestAttributes? Needs = null);
+sealed record GrpcRule(Purpose[] Callers, RequestAttributes? Needs = null)
+{
+    /// <summary>For a method that authorizes each object that it reads or writes.</summary>
+    public static GrpcRule AnyUser { get; } = new([Purpose.User]);
 
-/// <summary>The rule of each gRPC method. A method that is not listed can't be called.</summary>
+    public static GrpcRule NodeViewers { get; } = new([Purpose.User], new("list", "", "nodes"));
+
+    public static GrpcRule Administrators { get; } = new([Purpose.User], RequestAttributes.Everything);
+}
+
+/// <summary>The rule of each of the core's gRPC methods. A method that is not listed can't be called.</summary>
 static class GrpcRules
 {
     static readonly Purpose[] Users = [Purpose.User],
@@ -24,29 +32,15 @@ static class GrpcRules
             ("Cluster", "Logs" or "Exec" or "Forward" or "HeldPorts") => new(Users),
             ("Access", "SetPreview" or "ListPreviews") => new(Users),
             ("Planner", "Why" or "Plan" or "ApplyPlan" or "Rebalance") => new(Users),
-            ("VolumeInventory", "List" or "Adopt" or "Purge" or "PlanDelete") => new(Users),
-            ("BackupContents", "Compare" or "Restore" or "ReadVolume") => new(Users),
-            ("Observability", "SearchLogs" or "PurgeLogs" or "ListIncidents") => new(Users),
-            ("Observability", "QueryMetrics" or "SummarizeMetrics") => new(Users),
-            ("Builds", "Build") => new(Users),
-            ("VolumeData", "ListBackups" or "PlanMove") => new(Users),
-            ("ImageRegistry", "List" or "Get" or "ReadContent" or "Remove" or "Prune" or "Verify") => new(Users),
-            ("ImageRegistry", "RevisionImages" or "Copy") => new(Users),
 
-            ("ImageRegistry", "CreateToken") => new(Users), // it grants nothing that the caller lacks
             ("Cluster", "Version") => new(Users, RequestAttributes.ForPath("get", "/version")),
             ("Cluster", "CustomKinds") => new(Users, RequestAttributes.ForPath("get", "/apis")),
             ("Cluster", "ImportImage") => new(Users, new("create", "orchestrator", "images")),
             ("Maintenance", "Status" or "ListMembers") => new(UsersAndServers, ListNodes),
-            ("ClusterBackups", "GetStatus") or ("Risks", "Assess") => new(Users, ListNodes),
             ("Access", "GetAuthorityStatus") => new(Users, ListNodes),
 
             // Each of these leads to every Secret, or can take the cluster down.
             ("Access", "CreateToken" or "ListTokens" or "RevokeToken" or "RotateAuthority") => new(
-                Users,
-                RequestAttributes.Everything
-            ),
-            ("ClusterBackups", "Schedule" or "Start" or "Suspend" or "List" or "Activate" or "RestoreMount") => new(
                 Users,
                 RequestAttributes.Everything
             ),
@@ -60,10 +54,6 @@ static class GrpcRules
                 UsersAndServers,
                 RequestAttributes.Everything
             ),
-
-            // Alerts describe every namespace, and a receiver makes servers send requests.
-            ("Alerting", "Check") => new(Users), // it authorizes each problem
-            ("Alerting", _) => new(Users, RequestAttributes.Everything),
 
             ("Nodes", _) => new([Purpose.Agent, Purpose.Server]),
             ("Routes" or "NetworkMembers", _) => new([Purpose.Ingress, Purpose.Server]),

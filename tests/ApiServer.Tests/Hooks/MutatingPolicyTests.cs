@@ -1,7 +1,5 @@
 using System.Text.Json.Nodes;
-using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
-using Orchestrator.Model.State;
 using Orchestrator.Testing;
 using Orchestrator.Testing.Kubernetes;
 using static Orchestrator.ApiServer.Tests.Hooks.Registrations;

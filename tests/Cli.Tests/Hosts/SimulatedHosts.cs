@@ -260,7 +260,7 @@ sealed class SimulatedHosts(Random random) : TimeProvider, IHosts, IClusterAdmin
                     Name = name,
                     Annotations =
                         Cordon == "reboot"
-                            ? new Dictionary<string, string> { [RebootPolicy.CordonAnnotation] = "true" }
+                            ? new Dictionary<string, string> { [Node.RebootCordonAnnotation] = "true" }
                             : [],
                 },
                 Spec = new() { Unschedulable = Cordon is not null },

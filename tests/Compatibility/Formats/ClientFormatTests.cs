@@ -63,6 +63,6 @@ public sealed class ClientFormatTests
 
         Assert.Equal(new(node.Name, FormatWriter.BootId), Assert.Single(unfinished));
         Assert.True(node.Spec.Unschedulable);
-        Assert.Contains(RebootPolicy.CordonAnnotation, node.Metadata.Annotations.Keys);
+        Assert.Contains(Node.RebootCordonAnnotation, node.Metadata.Annotations.Keys);
     }
 }

@@ -2,12 +2,10 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
-using Grpc.Core;
 using Orchestrator.ControlPlane.Alerts;
+using Orchestrator.ControlPlane.Servers;
 using Orchestrator.Diagnosis;
 using Orchestrator.Diagnosis.Alerts;
-using Orchestrator.Model.Meta;
-using Orchestrator.Model.State;
 using Orchestrator.Testing;
 
 namespace Orchestrator.ControlPlane.Tests.Alerts;

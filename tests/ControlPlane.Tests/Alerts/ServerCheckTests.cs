@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Orchestrator.Contracts;
 using Orchestrator.ControlPlane.Alerts;
+using Orchestrator.ControlPlane.Servers;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using static Orchestrator.ControlPlane.Tests.Alerts.AlertObjects;

@@ -1,6 +1,6 @@
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ControlPlane.Alerts;
-using Orchestrator.Diagnosis.Text;
+using Orchestrator.Diagnosis;
 using Orchestrator.Model.State;
 
 namespace Orchestrator.ControlPlane.Tests.Outcomes;

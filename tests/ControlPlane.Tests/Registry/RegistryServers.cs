@@ -188,12 +188,13 @@ sealed class RegistryServers : IAsyncDisposable, INodeGateway, IClusterMetrics
         var app = builder.Build();
         app.UseRegistry();
         var authorization = app.Services.GetRequiredService<GrpcAuthorization>();
-        app.MapGrpcService<ClusterService>().Add(authorization.Protect);
-        app.MapGrpcService<ImageRegistryService>().Add(authorization.Protect);
-        app.MapGrpcService<Builds.BuildsService>().Add(authorization.Protect);
-        app.MapGrpcService<BackupContentsService>().Add(authorization.Protect);
+        void Protect(EndpointBuilder endpoint) => authorization.Protect(endpoint, ControlPlaneHosting.RuleFor);
+        app.MapGrpcService<ClusterService>().Add(Protect);
+        app.MapGrpcService<ImageRegistryService>().Add(Protect);
+        app.MapGrpcService<Builds.BuildsService>().Add(Protect);
+        app.MapGrpcService<BackupContentsService>().Add(Protect);
         foreach (var endpoint in map?.Invoke(app) ?? [])
-            endpoint.Add(authorization.Protect);
+            endpoint.Add(Protect);
         await app.StartAsync();
         var info = new ServerInfo(name, $"{store.Self}", app.Urls.Single(), "");
         _servers.Add(new(app, store, info, storage.Directory));

@@ -1,6 +1,5 @@
 using Google.Protobuf.Reflection;
 using Orchestrator.Contracts;
-using Orchestrator.ServerCore.Security;
 
 namespace Orchestrator.ControlPlane.Tests.Security;
 
@@ -20,9 +19,9 @@ public sealed class GrpcRulesTests
         Assert.NotEmpty(methods);
         Assert.Empty(
             methods
-                .Where(method => GrpcRules.For(method.Service.Name, method.Name) is null)
+                .Where(method => ControlPlaneHosting.RuleFor(method.Service.Name, method.Name) is null)
                 .Select(method => method.FullName)
         );
-        Assert.Null(GrpcRules.For("Cluster", "Unlisted"));
+        Assert.Null(ControlPlaneHosting.RuleFor("Cluster", "Unlisted"));
     }
 }

@@ -28,9 +28,6 @@ public sealed class AddMemberTests
             options,
             TimeProvider.System,
             NullLogger<MaintenanceService>.Instance,
-            null!,
-            null!,
-            null!,
             null!
         ); // no server is called
         var call = new DirectCall();

@@ -4,7 +4,6 @@ using Microsoft.Extensions.Time.Testing;
 using Orchestrator.Contracts.Security;
 using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.ControlPlane.Nodes.Silo;
-using Orchestrator.ControlPlane.Servers;
 using Orchestrator.ControlPlane.Tests.Store;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;

@@ -1,9 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
 using Grpc.Core;
-using Orchestrator.Cli.Commands.Administration.Checking;
-using Orchestrator.Cli.Commands.Administration.Hosts;
-using Orchestrator.Cli.Commands.Administration.PartialRestore;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
 using Orchestrator.Contracts;
@@ -18,11 +15,10 @@ static class ClusterCommand
 
     public static Command Create(SharedOptions shared) => new("cluster", "Manage the cluster: setup, upgrades, status, members, backup, encryption.")
     {
-        new HostCommands().Up(), new HostCommands().Upgrade(), new HostCommands().Reboot(),
-        Status(shared), CheckCommand.Create(shared), Members(shared), Add(shared),
+        Status(shared), Members(shared), Add(shared),
         Change(shared, "promote", "Promote a learner to a voting member, once it has caught up.", (client, name, token) => client.PromoteMemberAsync(new PromoteMemberRequest { Name = name }, cancellationToken: token)),
         Change(shared, "remove", "Remove a server from the cluster.", (client, name, token) => client.RemoveMemberAsync(new RemoveMemberRequest { Name = name }, cancellationToken: token)),
-        BackupCommand.Create(shared), BackupContentCommands.AddTo(ClusterBackupCommands.Create(shared), shared), Restore(), Recover(), ClusterBackupCommands.Activate(shared),
+        BackupCommand.Create(shared), Restore(), Recover(),
         EncryptionCommands.Status(shared), EncryptionCommands.RotateKey(shared), EncryptionCommands.PurgeSecret(shared),
     };
 

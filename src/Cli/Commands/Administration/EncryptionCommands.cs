@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Diagnostics;
-using Grpc.Core;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
 using Orchestrator.Contracts;

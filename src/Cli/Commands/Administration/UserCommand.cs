@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Google.Protobuf;
-using Orchestrator.Cli.Commands.Applications.Deploy;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
 using Orchestrator.Contracts;
@@ -41,15 +40,6 @@ static class UserCommand
         {
             Description = "let the user's orch extend the certificate until the user is revoked; not with --ttl",
         };
-        var application = new Option<string>("--app")
-        {
-            Description =
-                "the namespace of an application: the user may `orch deploy` it and its previews, and nothing else",
-        };
-        var previews = new Option<bool>("--previews")
-        {
-            Description = "with --app: only its previews, and nothing of production",
-        };
         var command = new Command("add", "Issue a certificate and print a kubeconfig for kubectl and orch.")
         {
             name,
@@ -58,28 +48,26 @@ static class UserCommand
             groups,
             ttl,
             renewable,
-            application,
-            previews,
         };
+        var presets = CliModules.All.Select(module => module.UserPreset()).OfType<IUserPreset>().ToList();
+        foreach (var option in presets.SelectMany(preset => preset.Options))
+            command.Add(option);
         command.SetAction(
             async (parsed, token) =>
             {
-                var @namespace = shared.GivenNamespace(parsed) is { Length: > 0 } given ? given : null;
-                var bound = parsed.GetValue(roles) ?? [];
-                var (app, onlyPreviews) = (parsed.GetValue(application), parsed.GetValue(previews));
-                if (onlyPreviews && (app is null || parsed.GetValue(groups) is [_, ..]))
-                    throw new CliException(
-                        "--previews needs --app, and takes no --group, which could bring more rights"
-                    );
-                if (app is not null)
+                using var key = CredentialFiles.NewKey();
+                var request = new AddUserRequest
                 {
-                    if (app is "" || bound.Length > 0 || parsed.GetValue(everywhere) || (@namespace ?? app) != app)
-                        throw new CliException(
-                            "--app names a namespace and chooses the roles, so it takes no --role, -n or -A"
-                        );
-                    (@namespace, bound) = (app, onlyPreviews ? DeployUser.PreviewRoles : DeployUser.Roles);
-                }
-
+                    Name = parsed.GetRequiredValue(name),
+                    SigningRequest = ByteString.CopyFrom(CredentialFiles.RequestFor(key)),
+                    Groups = { parsed.GetValue(groups) ?? [] },
+                    Roles = { parsed.GetValue(roles) ?? [] },
+                    Namespace = shared.GivenNamespace(parsed) ?? "",
+                    TtlSeconds = parsed.GetValue(ttl) is { } life ? TokenCommand.Seconds(life) : 0,
+                    Renewable = parsed.GetValue(renewable),
+                };
+                var preset = presets.Find(each => each.Apply(parsed, request));
+                var (@namespace, bound) = (request.Namespace is "" ? null : request.Namespace, request.Roles.ToArray());
                 if (
                     parsed.GetValue(everywhere)
                         ? @namespace is not null
@@ -88,26 +76,12 @@ static class UserCommand
                     throw new CliException(
                         "say where the role applies: either -n NAMESPACE, or -A for the whole cluster"
                     );
-                using var key = CredentialFiles.NewKey();
-                var request = new AddUserRequest
-                {
-                    Name = parsed.GetRequiredValue(name),
-                    SigningRequest = ByteString.CopyFrom(CredentialFiles.RequestFor(key)),
-                    Groups = { parsed.GetValue(groups) ?? [] },
-                    Roles = { bound },
-                    ClusterRoles = { app is null ? [] : DeployUser.ClusterRoles },
-                    Namespace = @namespace ?? "",
-                    TtlSeconds = parsed.GetValue(ttl) is { } life ? TokenCommand.Seconds(life) : 0,
-                    Renewable = parsed.GetValue(renewable),
-                };
                 using var cluster = shared.Connect(parsed);
                 Task<JoinReply> AddAsync() =>
                     cluster.AskAccessAsync(client =>
                         client.AddUserAsync(request, cancellationToken: token).WithWarningsAsync(new Warnings().Print)
                     );
-                var reply = await (
-                    app is null ? AddAsync() : DeployUser.AddAsync(cluster, app, onlyPreviews, AddAsync, token)
-                );
+                var reply = await (preset?.AddAsync(parsed, cluster, AddAsync, token) ?? AddAsync());
                 if (
                     @namespace is not null
                     && bound.FirstOrDefault(role => role.StartsWith("orchestrator:image-", StringComparison.Ordinal))

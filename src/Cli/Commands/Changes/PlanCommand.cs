@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using Google.Protobuf;
-using Orchestrator.Cli.Commands.Nodes.Volumes;
+using Orchestrator.Cli.Commands.Nodes;
 using Orchestrator.Contracts;
 
 namespace Orchestrator.Cli.Commands.Changes;
@@ -42,17 +42,23 @@ static class PlanCommand
     static Command Drain(SharedOptions shared)
     {
         var node = new Argument<string>("node") { Description = "a node's name" };
-        var volumes = DrainedVolumes.Option();
+        var volumes = DrainCommand.MoveVolumesOption();
         var command = new Command("drain", "Preview draining a node.") { node, volumes };
         command.SetAction(async (parsed, token) =>
         {
             var name = parsed.GetValue(node)!; // required
             var reply = await AskAsync(shared, parsed, new PlanRequest { Drain = name }, token);
             using var cluster = shared.Connect(parsed);
-            var moves = await DrainedVolumes.PlanAsync(cluster, name, "", force: true, copies: parsed.GetValue(volumes), token);
-            moves.Show();
-            foreach (var pod in reply.Pods.Where(moves.Restarts).ToList()) reply.Pods.Remove(pod);
-            if (moves.Moves.Count == 0 || reply.Changes.Count + reply.Pods.Count > 0) Show(reply);
+            var hasMoves = false;
+            foreach (var care in CliModules.All.OfType<IVolumeCare>())
+            {
+                var moves = await care.PlanMovesAsync(cluster, name, "", force: true, copies: parsed.GetValue(volumes), token);
+                moves.Show();
+                hasMoves |= !moves.IsEmpty;
+                foreach (var pod in reply.Pods.Where(moves.Restarts).ToList()) reply.Pods.Remove(pod);
+            }
+
+            if (!hasMoves || reply.Changes.Count + reply.Pods.Count > 0) Show(reply);
             return 0;
         });
         return command;

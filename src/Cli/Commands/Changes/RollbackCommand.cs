@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Contracts;
-using Orchestrator.Diagnosis;
 
 namespace Orchestrator.Cli.Commands.Changes;
 

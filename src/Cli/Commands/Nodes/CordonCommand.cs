@@ -6,7 +6,6 @@ using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
-using Orchestrator.Provisioning;
 
 namespace Orchestrator.Cli.Commands.Nodes;
 
@@ -34,7 +33,7 @@ static class CordonCommand
             if (node.Spec.Unschedulable != cordon) json.At("spec").SetFlag("unschedulable", cordon);
 
             // From here on the cordon is the user's, and no reboot removes it.
-            if (node.Metadata.Annotations.ContainsKey(RebootPolicy.CordonAnnotation)) json.At("metadata", "annotations").Remove(RebootPolicy.CordonAnnotation);
+            if (node.Metadata.Annotations.ContainsKey(Node.RebootCordonAnnotation)) json.At("metadata", "annotations").Remove(Node.RebootCordonAnnotation);
         }, token);
         Console.WriteLine($"node/{plain} {(before.Spec.Unschedulable == cordon ? "already " : "")}{(cordon ? "cordoned" : "uncordoned")}");
         if (!cordon) await KeepPodsAsync(cluster, plain, token);

@@ -1,5 +1,4 @@
 using Grpc.Core;
-using Orchestrator.Cli.Commands.Nodes.Volumes;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Nodes;
@@ -52,15 +51,16 @@ sealed class Drain(ClusterConnection cluster)
         }
 
         DataPrompt.Confirm(losses, yes: !Asks || DryRun);
-        List<DrainedVolumes> volumes = [];
+        List<IVolumeMoves> volumes = [];
         foreach (var node in nodes)
-            volumes.Add(await DrainedVolumes.PlanAsync(cluster, node, Selector, Force, copies: MoveVolumes, token));
+        foreach (var care in CliModules.All.OfType<IVolumeCare>())
+            volumes.Add(await care.PlanMovesAsync(cluster, node, Selector, Force, copies: MoveVolumes, token));
 
         // All of them first, or the pods of one would move to the next and have to move again.
         foreach (var node in DryRun ? [] : nodes) HasCordoned |= await CordonCommand.SetAsync(cluster, node, cordon: true, token);
         foreach (var moves in volumes)
         {
-            _switched.UnionWith(moves.Moves.SelectMany(move => move.Plan.Pods.Select(pod => (move.Namespace, pod))));
+            _switched.UnionWith(moves.Pods);
             if (DryRun) moves.Show();
             else await moves.RunAsync(cluster, Patience, token);
         }

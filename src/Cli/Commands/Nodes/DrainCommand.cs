@@ -1,11 +1,12 @@
 using System.CommandLine;
-using Orchestrator.Cli.Commands.Nodes.Volumes;
 
 namespace Orchestrator.Cli.Commands.Nodes;
 
 /// <summary><c>orch drain</c>: empties nodes without anybody missing a pod: each is replaced elsewhere before it goes, within the disruption budgets.</summary>
 static class DrainCommand
 {
+    public static Option<bool> MoveVolumesOption() => new("--move-volumes") { Description = "also move the node's volumes, so that their pods can run elsewhere" };
+
     public static Command Create(SharedOptions shared)
     {
         var nodes = new Argument<string[]>("node") { Description = "node names", Arity = ArgumentArity.OneOrMore };
@@ -15,7 +16,7 @@ static class DrainCommand
         var selector = new Option<string>("--pod-selector") { Description = "only pods that match this label selector" };
         var timeout = new Option<string>("--timeout") { Description = "timeout; 0 waits indefinitely" };
         var dryRun = DryRun.Option("show what would be done; `orch plan drain` shows where the pods would go");
-        var volumes = DrainedVolumes.Option();
+        var volumes = MoveVolumesOption();
         var yes = DataPrompt.Option();
         var command = new Command("drain", "Drain nodes: each pod is replaced elsewhere before it is evicted.") { nodes, daemons, data, volumes, force, selector, timeout, dryRun, yes };
         command.SetAction(async (parsed, token) =>

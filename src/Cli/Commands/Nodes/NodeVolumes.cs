@@ -43,7 +43,9 @@ static class NodeVolumes
             .ToList();
         if (volumes.Count > 0)
             await ListAsync(volumes, node);
-        var hints = (await BackupHealth.ReadAsync(cluster, token, node))?.RestoreHints ?? [];
+        List<string> hints = [];
+        foreach (var care in CliModules.All.OfType<IVolumeCare>())
+            hints.AddRange(await care.RestoreHintsAsync(cluster, node, token));
         foreach (var hint in hints)
             await Console.Error.WriteLineAsync(TerminalText.Line(hint));
         return volumes.Count + hints.Count > 0;

@@ -1,5 +1,4 @@
 using System.Text;
-using Orchestrator.Cli.Commands.Nodes.Volumes;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
 using Orchestrator.Model;
@@ -66,7 +65,8 @@ sealed class Description
                 break;
             default:
                 description.Cells(resource, clock.GetUtcNow());
-                foreach (var (label, value) in await TopVolumes.DescribeAsync(resource, cluster, token))
+                foreach (var module in CliModules.All)
+        foreach (var (label, value) in await module.DescribeAsync(resource, cluster, token))
                     description.Line(label, value);
                 break;
         }

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
 using Grpc.Core;
-using Orchestrator.Cli.Commands.Troubleshooting.Past;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
 using Orchestrator.Contracts;
@@ -30,29 +29,10 @@ static class LogsCommand
         var since = new Option<string>("--since") { Description = "only lines newer than a duration, such as 30s, 5m or 1h30m" };
         ObjectNames.CompletePods(target, shared);
         var command = new Command("logs", "Show a container's logs.") { target, selector, container, all, prefix, follow, previous, removed, timestamps, tail, since };
-        var history = new LogHistoryOptions();
-        var purge = new Option<bool>("--purge") { Description = "delete all that these pods have logged so far, on every node; namespace/NAME for all of its pods" };
-        foreach (var option in history.All.Append(purge)) command.Options.Add(option);
         command.SetAction(async (parsed, token) =>
         {
             using var cluster = shared.Connect(parsed);
             var @namespace = shared.Namespace(parsed);
-            if (parsed.GetValue(purge))
-            {
-                LogHistoryOptions.Reject(parsed, purge.Name, [container, prefix, follow, previous, removed, timestamps, tail, since, .. history.All[1..]]);
-                if ((parsed.GetValue(target) ?? parsed.GetValue(selector)) is null or "") throw new CliException("name the pod, workload or namespace/NAME to purge, or choose pods with -l");
-                return await LogHistory.PurgeAsync(cluster, LogHistoryOptions.Scope(@namespace, parsed.GetValue(target), parsed.GetValue(selector)), token);
-            }
-
-            if (history.IsWanted(parsed))
-            {
-                LogHistoryOptions.Reject(parsed, "--history", follow, previous, removed);
-                var search = history.Search(parsed, LogHistoryOptions.Scope(@namespace, parsed.GetValue(target), parsed.GetValue(selector)), parsed.GetValue(since), parsed.GetValue(tail));
-                search.Container = parsed.GetValue(container) ?? "";
-                var isBare = parsed.GetResult(prefix) is { Implicit: false } && !parsed.GetValue(prefix);
-                return await LogHistory.ShowAsync(cluster, search, source => isBare ? "" : $"[pod/{source.Pod}/{source.Container}] ", parsed.GetValue(timestamps), token);
-            }
-
             if ((parsed.GetValue(target) is null) == (parsed.GetValue(selector) is null)) throw new CliException("name a pod, or choose several with -l");
             if (parsed.GetValue(all) && parsed.GetValue(container) is not null) throw new CliException("-c can't be combined with --all-containers");
             if (parsed.GetValue(removed) && parsed.GetValue(selector) is not null) throw new CliException("--removed can't be combined with -l; name a pod or a workload");

@@ -11,7 +11,7 @@ namespace Orchestrator.Reconcile.Certificates;
 /// <summary>Says on each Ingress whether its certificates are issued, and on each issuer which of its orders fail.</summary>
 public static class CertificateConditions
 {
-    public const string Ready = "CertificateReady";
+    public const string Ready = IngressStatus.CertificateReady;
 
     const int MaxListed = 5;
 

@@ -20,7 +20,7 @@ namespace Orchestrator.ControlPlane.Acme;
 /// of with their routes; it is asked to look when all of them know it.
 /// </summary>
 /// <param name="selfCheck">Null to take every host for reachable.</param>
-sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProvider clock, ILogger<CertificateLoop> log, SelfCheck? selfCheck = null, Lego? lego = null)
+sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProvider clock, ILogger<CertificateLoop> log, SelfCheck? selfCheck = null, Lego? lego = null) : ILeaderLoop
 {
     public const string Author = CertificateWriter.Author;
 

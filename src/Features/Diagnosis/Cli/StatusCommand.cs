@@ -83,7 +83,7 @@ static class StatusCommand
                     .. hasQuorum
                         ? []
                         : ServerFindings.FencedPods(found.View.All.OfType<Pod>(), found.View.All.OfType<Node>()),
-                    .. BackupHealth.Findings(backups),
+                    .. ServerFindings.Backups(backups?.Problems ?? []),
                     .. found.Diagnoser.Problems(),
                 ];
                 List<Finding> warnings =

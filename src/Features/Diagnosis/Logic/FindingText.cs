@@ -1,5 +1,5 @@
 using System.Text;
-using Orchestrator.Diagnosis.Text;
+using Orchestrator.ApiMachinery.Display;
 
 namespace Orchestrator.Diagnosis;
 

@@ -1,4 +1,4 @@
-using Orchestrator.Diagnosis.Text;
+using Orchestrator.ApiMachinery.Display;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Outcomes;

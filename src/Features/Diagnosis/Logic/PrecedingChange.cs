@@ -1,4 +1,4 @@
-using Orchestrator.Diagnosis.Text;
+using Orchestrator.ApiMachinery.Display;
 using Orchestrator.Model.Gateways;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;

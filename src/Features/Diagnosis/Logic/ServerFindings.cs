@@ -1,5 +1,6 @@
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
+using Orchestrator.Model.Outcomes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Workloads;
 
@@ -16,9 +17,6 @@ public sealed record ServerReport(string Name, bool IsVoter, string? Failure, IR
 public static class ServerFindings
 {
     public const string Kind = "Server";
-
-    /// <summary>Follows a server's name, in what its peers report about it.</summary>
-    public const string Blocked = " accepts no connections from other servers";
 
     public static ResourceKey Cluster { get; } = new("Cluster", "", "cluster");
 
@@ -60,7 +58,7 @@ public static class ServerFindings
                 (server, conflict) =>
                     Conflict(
                         servers.FirstOrDefault(each =>
-                            conflict.StartsWith(each.Name + Blocked, StringComparison.Ordinal)
+                            conflict.StartsWith(each.Name + DependencyChecks.ServerBlocked, StringComparison.Ordinal)
                         ) ?? server,
                         conflict
                     )

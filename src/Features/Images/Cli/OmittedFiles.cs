@@ -1,7 +1,5 @@
-using Orchestrator.Cli.Commands.Applications.Compose;
-using Orchestrator.Compose.Conversion;
-using Orchestrator.Compose.Files;
 using Orchestrator.Dockerfiles.Paths;
+using Orchestrator.Manifests.Files;
 
 namespace Orchestrator.Cli.Commands.Applications.Images;
 
@@ -148,6 +146,6 @@ sealed class OmittedFiles(IReadOnlyCollection<string> privateFiles)
             Directory.Exists(Absolute(directory))
             && Files
                 .List(Absolute(directory))
-                .All(name => SyncedMount.Placeholders.Contains(name) || IsIgnored(top, $"{directory}/{name}"));
+                .All(name => FileEntry.Placeholders.Contains(name) || IsIgnored(top, $"{directory}/{name}"));
     }
 }

@@ -1,4 +1,3 @@
-using Grpc.Core;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Pods;

@@ -1,6 +1,7 @@
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
+using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Registry;
 
@@ -38,7 +39,7 @@ static class ImageOwnership
 
     /// <summary>The images of namespaces that an object's pods would run or mount.</summary>
     public static IEnumerable<ImageReference> UsedBy(Resource? resource, RegistryIndex index) =>
-        (resource is null ? [] : ImageUsage.SpecOf(resource)?.Images() ?? [])
+        (resource is null ? [] : WorkloadTraits.PodSpecOf(resource)?.Images() ?? [])
             .Where(each => each.Name.Contains(NamespaceImages.Host, StringComparison.OrdinalIgnoreCase))
             .Select(each => Parse(each.Name, index))
             .OfType<ImageReference>()

@@ -108,22 +108,13 @@ sealed class ImageUsage
         return usage;
     }
 
-    public static PodSpec? SpecOf(Resource resource) =>
-        resource switch
-        {
-            Pod pod => pod.Spec,
-            CronJob cron => cron.Spec.JobTemplate.Spec.Template.Spec,
-            ControllerRevision revision => revision.Data.Spec.Template.Spec,
-            _ => WorkloadTraits.TemplateOf(resource)?.Spec,
-        };
-
     /// <summary>The manifest that a container was started from; null before that, and for a volume.</summary>
     public static string? RunningDigest(Pod pod, Container? container) =>
         pod.Status.AllContainers().FirstOrDefault(each => each.Name == container?.Name)?.ImageId?.Split('@')[^1];
 
     void Add(Resource resource, RegistryIndex index)
     {
-        foreach (var (name, container) in SpecOf(resource)?.Images() ?? [])
+        foreach (var (name, container) in WorkloadTraits.PodSpecOf(resource)?.Images() ?? [])
         {
             if (!_parsed.TryGetValue(name, out var image))
                 _parsed[name] = image = ImageReference.Parse(name, index);

@@ -1,12 +1,15 @@
 using System.IO.Pipelines;
+using Orchestrator.ControlPlane.Servers;
+using Orchestrator.Model.State;
 using Orchestrator.Oci;
 using Orchestrator.Oci.Archives;
+using Orchestrator.ServerCore.Peering;
 using Orchestrator.Store;
 
 namespace Orchestrator.Registry;
 
 /// <summary>A backup with images: a tar archive of an ordinary backup, followed by the registry's files.</summary>
-sealed class RegistryBackup(BlobFiles files, BlobReplicas replicas)
+sealed class RegistryBackup(BlobFiles files, BlobReplicas replicas) : IStoredImages
 {
     public const string StateName = "state";
 
@@ -14,8 +17,11 @@ sealed class RegistryBackup(BlobFiles files, BlobReplicas replicas)
 
     public static string NameOf(ContentDigest digest) => $"blobs/{digest.Algorithm}/{digest.Hex}";
 
-    /// <summary>Taken before the state is read, so that its files outlast a garbage collection.</summary>
     public IDisposable HoldFiles() => files.Hold();
+
+    public int CountTags(ClusterState state) => new RegistryIndex(state).Tags().Count();
+
+    public Task<int> CountOnlyOnAsync(ServerInfo server, ClusterState state, CancellationToken token) => replicas.CountOnlyOnAsync(server, new(state), token);
 
     /// <summary>The archive, written as it is read.</summary>
     /// <exception cref="RegistryException">No server has one of the files.</exception>

@@ -5,6 +5,7 @@ using Orchestrator.ApiServer.Admission;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts.Time;
+using Orchestrator.ControlPlane.Servers;
 
 namespace Orchestrator.Registry;
 
@@ -42,6 +43,7 @@ static class RegistryHosting
             .AddSingleton<ClusterRegistry>()
             .AddSingleton<RegistryTokens>()
             .AddSingleton<RegistryBackup>()
+.AddSingleton<IStoredImages, RegistryBackup>()
             .AddSingleton<ImageRemoval>()
             .AddSingleton<ImageCopies>()
             .AddSingleton<IClusterImages, ClusterImages>()

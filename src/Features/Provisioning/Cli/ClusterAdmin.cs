@@ -184,14 +184,14 @@ sealed class ClusterAdmin(Ssh ssh, string contextName, CancellationToken token) 
                 if (
                     cordon
                         ? live.Spec.Unschedulable
-                        : !live.Metadata.Annotations.ContainsKey(RebootPolicy.CordonAnnotation)
+                        : !live.Metadata.Annotations.ContainsKey(Node.RebootCordonAnnotation)
                 )
                     return;
                 json.At("spec").SetFlag("unschedulable", cordon);
                 if (cordon)
-                    json.At("metadata", "annotations")[RebootPolicy.CordonAnnotation] = "true";
+                    json.At("metadata", "annotations")[Node.RebootCordonAnnotation] = "true";
                 else
-                    json.At("metadata", "annotations").Remove(RebootPolicy.CordonAnnotation);
+                    json.At("metadata", "annotations").Remove(Node.RebootCordonAnnotation);
             },
             token
         );

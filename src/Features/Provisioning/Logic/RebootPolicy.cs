@@ -9,12 +9,9 @@ namespace Orchestrator.Provisioning;
 /// <summary>Which pods leave a node before its reboot. The others stop with the machine, and return with their volumes.</summary>
 public sealed record RebootPolicy(bool Drains = true, bool DeletesEmptyDirData = false)
 {
-    /// <summary>On a node that a reboot has cordoned, and will uncordon.</summary>
-    public const string CordonAnnotation = "node.orchestrator/cordoned-for-reboot";
-
     public static bool HasCordoned(ClusterFacts cluster, Host host) =>
         cluster.FindNode(host.Name) is { Spec.Unschedulable: true } node
-        && node.Metadata.Annotations.ContainsKey(CordonAnnotation);
+        && node.Metadata.Annotations.ContainsKey(Node.RebootCordonAnnotation);
 
     public static bool HasStandbyElsewhere(ClusterFacts cluster, Host host) =>
         cluster
@@ -83,7 +80,7 @@ public sealed record RebootPolicy(bool Drains = true, bool DeletesEmptyDirData =
         pod.Spec.Claims(pod.Namespace).Select(cluster.State.Find).OfType<PersistentVolumeClaim>();
 
     static bool Fits(ClusterFacts cluster, Pod pod, Node node) =>
-        (!node.Spec.Unschedulable || node.Metadata.Annotations.ContainsKey(CordonAnnotation))
+        (!node.Spec.Unschedulable || node.Metadata.Annotations.ContainsKey(Node.RebootCordonAnnotation))
         && pod.Spec.MatchesNode(node)
         && cluster.Images.All(image => image.RunsOn(node) || pod.Spec.Images().All(each => each.Name != image.Name))
         && ClaimsOf(cluster, pod)

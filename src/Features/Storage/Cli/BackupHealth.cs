@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using Grpc.Core;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Contracts;
-using Orchestrator.Diagnosis;
 using Orchestrator.Model.Tables;
 
 namespace Orchestrator.Cli.Commands;
@@ -28,9 +27,6 @@ static class BackupHealth
             return null;
         }
     }
-
-    public static IEnumerable<Finding> Findings(ClusterBackupStatus? status) =>
-        ServerFindings.Backups(status?.Problems ?? []);
 
     public static string Summary(ClusterBackupStatus status) =>
         status.Schedule is ""

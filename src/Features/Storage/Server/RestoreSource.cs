@@ -1,6 +1,5 @@
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Backups;
-using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage.Operations;
 

@@ -97,7 +97,7 @@ static class RolloutCommand
                 }
 
                 if (changed is not null) await Console.Error.WriteLineAsync($"Warning: the content of {changed} has changed since revision {found.Number} and is not rolled back; apply the earlier content too");
-                found = await RevisionImages.PinAsync(cluster, found, token);
+                foreach (var module in CliModules.All) found = await module.PinAsync(cluster, found, token);
                 if (!parsed.GetValue(dryRun))
                     await cluster.ReplaceAsync<Model.Meta.Resource>(each.KeyIn(shared.Namespace(parsed)), (live, json) => new Workload(live).GoBack(json, found), token);
                 Console.WriteLine($"{each.Kind.Singular}/{each.Name} rolled back to revision {found.Number}{(parsed.GetValue(dryRun) ? " (dry run)" : "")}");

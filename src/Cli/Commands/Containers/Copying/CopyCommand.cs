@@ -4,10 +4,9 @@ using System.IO.Pipelines;
 using System.Text;
 using Google.Protobuf;
 using Grpc.Core;
-using Orchestrator.Cli.Commands.Applications.Compose;
 using Orchestrator.Cli.Connection;
-using Orchestrator.Compose.Files;
 using Orchestrator.Contracts;
+using Orchestrator.Manifests.Files;
 
 namespace Orchestrator.Cli.Commands.Containers.Copying;
 

@@ -1,9 +1,9 @@
 using System.Security.Cryptography;
 using System.Text;
 using Orchestrator.Cli.Connection;
-using Orchestrator.Compose.Files;
 using Orchestrator.Compose.Sync;
 using Orchestrator.Contracts;
+using Orchestrator.Manifests.Files;
 
 namespace Orchestrator.Cli.Commands.Applications.Compose;
 

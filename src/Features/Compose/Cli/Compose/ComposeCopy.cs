@@ -1,9 +1,9 @@
 using System.CommandLine;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Native;
-using Orchestrator.Compose.Files;
 using Orchestrator.Contracts;
 using Orchestrator.Dockerfiles.Paths;
+using Orchestrator.Manifests.Files;
 
 namespace Orchestrator.Cli.Commands.Applications.Compose;
 

@@ -3,9 +3,9 @@ using System.CommandLine;
 using Orchestrator.Cli.Commands.Applications.Deploy;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Compose.Conversion;
-using Orchestrator.Compose.Files;
 using Orchestrator.Compose.Loading;
 using Orchestrator.Manifests;
+using Orchestrator.Manifests.Files;
 
 namespace Orchestrator.Cli.Commands.Applications.Compose;
 

@@ -3,10 +3,10 @@ using Grpc.Core;
 using Orchestrator.Cli.Commands.Containers;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Compose.Conversion;
-using Orchestrator.Compose.Files;
 using Orchestrator.Compose.Loading;
 using Orchestrator.Contracts;
 using Orchestrator.Dockerfiles.Paths;
+using Orchestrator.Manifests.Files;
 
 namespace Orchestrator.Cli.Commands.Applications.Compose;
 

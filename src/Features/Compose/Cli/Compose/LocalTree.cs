@@ -1,6 +1,6 @@
 using Orchestrator.Cli.Native;
-using Orchestrator.Compose.Files;
 using Orchestrator.Contracts;
+using Orchestrator.Manifests.Files;
 
 namespace Orchestrator.Cli.Commands.Applications.Compose;
 

@@ -2,9 +2,9 @@ using System.Security.Cryptography;
 using Orchestrator.Cli.Native;
 using Orchestrator.Compose;
 using Orchestrator.Compose.Conversion;
-using Orchestrator.Compose.Files;
 using Orchestrator.Compose.Sync;
 using Orchestrator.Contracts;
+using Orchestrator.Manifests.Files;
 using Orchestrator.Model.Pods;
 
 namespace Orchestrator.Cli.Commands.Applications.Compose;
@@ -191,7 +191,7 @@ sealed class MountSync(ProjectObjects objects, string directory, UpSettings sett
         ClaimFiles files
     ) =>
         local.Values.All(each =>
-            each is { Path: "", Type: ContainerFile.DirectoryType } || SyncedMount.Placeholders.Contains(each.Path)
+            each is { Path: "", Type: ContainerFile.DirectoryType } || FileEntry.Placeholders.Contains(each.Path)
         ) && (local.Count > 0 || files.Remote.Count == 0)
             ? new()
             {

@@ -1,7 +1,7 @@
 using Orchestrator.Cli.Commands.Applications.Images;
 using Orchestrator.Compose.Conversion;
-using Orchestrator.Compose.Files;
 using Orchestrator.Dockerfiles.Paths;
+using Orchestrator.Manifests.Files;
 
 namespace Orchestrator.Cli.Commands.Applications.Compose;
 

@@ -5,8 +5,8 @@ using Orchestrator.Cli.Commands.Applications.Images;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Compose;
 using Orchestrator.Compose.Conversion;
-using Orchestrator.Compose.Files;
 using Orchestrator.Compose.Loading;
+using Orchestrator.Manifests.Files;
 using Orchestrator.Model.Meta;
 using Orchestrator.Oci;
 

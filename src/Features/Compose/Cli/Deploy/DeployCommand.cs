@@ -157,7 +157,7 @@ sealed class DeployCommand(ComposeOptions options)
     {
         if (last is not null && ReleasePlan.OtherApplication(last, next) is { } reason)
             throw new CliException(
-                $"this would replace the application {application.Project}, which {Orchestrator.Diagnosis.Text.TerminalText.Line(reason)}. For a new application, choose a name with -p NAME, or with name: in the Compose file; to replace that one, add -p {application.Project}"
+                $"this would replace the application {application.Project}, which {Orchestrator.ApiMachinery.Display.TerminalText.Line(reason)}. For a new application, choose a name with -p NAME, or with name: in the Compose file; to replace that one, add -p {application.Project}"
             );
     }
 

@@ -5,6 +5,7 @@ using Orchestrator.Cli.Connection;
 using Orchestrator.Compose.Deploy;
 using Orchestrator.Compose.Files;
 using Orchestrator.Compose.Loading;
+using Orchestrator.Manifests.Files;
 
 namespace Orchestrator.Cli.Commands.Applications.Deploy;
 

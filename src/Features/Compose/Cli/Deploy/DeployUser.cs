@@ -1,4 +1,6 @@
+using System.CommandLine;
 using Grpc.Core;
+using Orchestrator.Cli.Commands.Administration;
 using Orchestrator.Cli.Commands.Applications.Compose;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Contracts;
@@ -8,9 +10,19 @@ using Orchestrator.Model.Policies;
 namespace Orchestrator.Cli.Commands.Applications.Deploy;
 
 /// <summary>What <c>orch user add --app</c> grants and prepares.</summary>
-static class DeployUser
+sealed class DeployUser : IUserPreset
 {
     const string Previewer = "orchestrator:previewer";
+
+    readonly Option<string> _application = new("--app")
+    {
+        Description =
+            "the namespace of an application: the user may `orch deploy` it and its previews, and nothing else",
+    };
+    readonly Option<bool> _previews = new("--previews")
+    {
+        Description = "with --app: only its previews, and nothing of production",
+    };
 
     public static string[] Roles => ["edit", "orchestrator:deployer"];
 
@@ -20,15 +32,37 @@ static class DeployUser
     /// <summary>For base images. In the whole cluster it reaches only those that belong to no namespace.</summary>
     public static string[] ClusterRoles => ["orchestrator:image-puller"];
 
+    public IEnumerable<Option> Options => [_application, _previews];
+
+    public bool Apply(ParseResult parsed, AddUserRequest request)
+    {
+        var (app, onlyPreviews) = (parsed.GetValue(_application), parsed.GetValue(_previews));
+        if (onlyPreviews && (app is null || request.Groups.Count > 0))
+            throw new CliException("--previews needs --app, and takes no --group, which could bring more rights");
+        if (app is null)
+            return false;
+        if (
+            app is ""
+            || request.Roles.Count > 0
+            || parsed.GetValue<bool>("--all-namespaces")
+            || (request.Namespace != "" && request.Namespace != app)
+        )
+            throw new CliException("--app names a namespace and chooses the roles, so it takes no --role, -n or -A");
+        request.Namespace = app;
+        request.Roles.Add(onlyPreviews ? PreviewRoles : Roles);
+        request.ClusterRoles.Add(ClusterRoles);
+        return true;
+    }
+
     /// <summary>Adds the user, and creates the namespace only if that is all that is missing.</summary>
-    public static async Task<JoinReply> AddAsync(
+    public async Task<JoinReply> AddAsync(
+        ParseResult parsed,
         ClusterConnection cluster,
-        string name,
-        bool onlyPreviews,
         Func<Task<JoinReply>> add,
         CancellationToken token
     )
     {
+        var (name, onlyPreviews) = (parsed.GetRequiredValue(_application), parsed.GetValue(_previews));
         ProjectObjects objects = new(cluster, name, name);
         ResourceKey key = new(Namespace.KindName, "", name);
         JoinReply reply;

@@ -3,8 +3,8 @@ using Orchestrator.Cli.Commands.Applications.Compose;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
 using Orchestrator.Compose.Deploy;
-using Orchestrator.Compose.Files;
 using Orchestrator.Compose.Loading;
+using Orchestrator.Manifests.Files;
 
 namespace Orchestrator.Cli.Commands.Applications.Deploy;
 

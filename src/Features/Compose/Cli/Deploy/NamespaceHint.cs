@@ -1,11 +1,10 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using Grpc.Core;
-using Orchestrator.Cli.Commands.Applications.Compose;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Compose.Conversion;
-using Orchestrator.Compose.Files;
 using Orchestrator.Compose.Loading;
+using Orchestrator.Manifests.Files;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 

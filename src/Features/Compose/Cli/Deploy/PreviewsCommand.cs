@@ -1,7 +1,5 @@
 using System.CommandLine;
-using Grpc.Core;
 using Orchestrator.Cli.Commands.Applications.Compose;
-using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Tables;

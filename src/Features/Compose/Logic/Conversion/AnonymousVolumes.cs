@@ -1,4 +1,5 @@
 using Orchestrator.Compose.Files;
+using Orchestrator.Manifests.Files;
 using Orchestrator.Model.Storage;
 
 namespace Orchestrator.Compose.Conversion;

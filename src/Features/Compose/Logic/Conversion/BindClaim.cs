@@ -50,9 +50,6 @@ public sealed record SyncedMount(BindClaim Claim, bool IsReadOnly, IReadOnlyList
 {
     /// <summary>The path in the claim that is mounted; empty for all of it.</summary>
     public string Part { get; init; } = "";
-
-    /// <summary>They only keep an empty directory in Git.</summary>
-    public static IReadOnlyList<string> Placeholders { get; } = [".gitkeep", ".keep", ".gitignore"];
 }
 
 /// <summary>The project's directory on a node.</summary>

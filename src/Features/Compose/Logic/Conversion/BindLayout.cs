@@ -1,6 +1,7 @@
 using Orchestrator.Compose.Files;
 using Orchestrator.Compose.Loading;
 using Orchestrator.Compose.Syntax;
+using Orchestrator.Manifests.Files;
 using Orchestrator.Model.Storage;
 
 namespace Orchestrator.Compose.Conversion;

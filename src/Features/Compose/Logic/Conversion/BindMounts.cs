@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Orchestrator.Compose.Files;
 using Orchestrator.Compose.Loading;
+using Orchestrator.Manifests.Files;
 
 namespace Orchestrator.Compose.Conversion;
 
@@ -217,7 +218,7 @@ sealed class BindMounts(PodDraft pod, Setting mount, string path, bool readOnly,
         || (
             entry.Kind == FileKind.Directory
             && Files.IsInProject(directory)
-            && Files.Reader.List(directory).All(SyncedMount.Placeholders.Contains)
+            && Files.Reader.List(directory).All(FileEntry.Placeholders.Contains)
         );
 
     void OfNode()

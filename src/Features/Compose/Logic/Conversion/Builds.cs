@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Orchestrator.Compose.Files;
+using Orchestrator.Manifests.Files;
 
 namespace Orchestrator.Compose.Conversion;
 

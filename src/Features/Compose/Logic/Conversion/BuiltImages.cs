@@ -1,5 +1,5 @@
-using Orchestrator.Compose.Files;
 using Orchestrator.Compose.Syntax;
+using Orchestrator.Manifests.Files;
 using Orchestrator.Model.Meta;
 
 namespace Orchestrator.Compose.Conversion;

@@ -1,5 +1,5 @@
-using Orchestrator.Compose.Files;
 using Orchestrator.Manifests;
+using Orchestrator.Manifests.Files;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 

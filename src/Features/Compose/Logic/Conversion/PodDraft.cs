@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Orchestrator.Compose.Files;
+using Orchestrator.Manifests.Files;
 using Orchestrator.Model.Pods;
 
 namespace Orchestrator.Compose.Conversion;

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.Unicode;
-using Orchestrator.Compose.Files;
+using Orchestrator.Manifests.Files;
 using Orchestrator.Model.Configuration;
 
 namespace Orchestrator.Compose.Conversion;

@@ -1,6 +1,6 @@
 using System.Text;
-using Orchestrator.Compose.Files;
 using Orchestrator.Compose.Syntax;
+using Orchestrator.Manifests.Files;
 using Orchestrator.Model.Configuration;
 
 namespace Orchestrator.Compose.Conversion;

@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using Orchestrator.Compose.Files;
 using Orchestrator.Compose.Syntax;
 using Orchestrator.Manifests;
+using Orchestrator.Manifests.Files;
 using Orchestrator.Manifests.Text;
 
 namespace Orchestrator.Compose.Conversion;

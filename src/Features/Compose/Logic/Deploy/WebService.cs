@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Orchestrator.Compose.Conversion;
-using Orchestrator.Compose.Files;
 using Orchestrator.Compose.Syntax;
+using Orchestrator.Manifests.Files;
 using Orchestrator.Manifests.Text;
 
 namespace Orchestrator.Compose.Deploy;

@@ -1,3 +1,5 @@
+using Orchestrator.Manifests.Files;
+
 namespace Orchestrator.Compose.Files;
 
 /// <summary>

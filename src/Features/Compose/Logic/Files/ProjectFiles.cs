@@ -1,6 +1,7 @@
 using Orchestrator.Compose.Loading;
 using Orchestrator.Compose.Syntax;
 using Orchestrator.Manifests;
+using Orchestrator.Manifests.Files;
 
 namespace Orchestrator.Compose.Files;
 

@@ -1,6 +1,7 @@
 using Orchestrator.Compose.Files;
 using Orchestrator.Compose.Syntax;
 using Orchestrator.Manifests;
+using Orchestrator.Manifests.Files;
 using Orchestrator.Manifests.Text;
 using static Orchestrator.Compose.Syntax.Nodes;
 

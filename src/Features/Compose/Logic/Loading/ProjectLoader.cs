@@ -2,6 +2,7 @@ using Orchestrator.Compose.Files;
 using Orchestrator.Compose.Syntax;
 using Orchestrator.Manifests;
 using Orchestrator.Manifests.Checking;
+using Orchestrator.Manifests.Files;
 using Orchestrator.Manifests.Text;
 
 namespace Orchestrator.Compose.Loading;

@@ -1,5 +1,5 @@
-using Orchestrator.Compose.Files;
 using Orchestrator.Compose.Syntax;
+using Orchestrator.Manifests.Files;
 using Orchestrator.Manifests.Text;
 using static Orchestrator.Compose.Loading.Shapes;
 using static Orchestrator.Compose.Syntax.Nodes;

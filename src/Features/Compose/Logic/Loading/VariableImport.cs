@@ -1,6 +1,6 @@
-using Orchestrator.Compose.Files;
 using Orchestrator.Compose.Syntax;
 using Orchestrator.Manifests;
+using Orchestrator.Manifests.Files;
 
 namespace Orchestrator.Compose.Loading;
 

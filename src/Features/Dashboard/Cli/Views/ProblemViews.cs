@@ -111,7 +111,10 @@ static class ProblemViews
                 Measurements.ReadAsync(cluster, scope, token)
             );
             return (
-                [.. (await health).Problems, .. BackupHealth.Findings(await BackupHealth.ReadAsync(cluster, token))],
+                [
+                    .. (await health).Problems,
+                    .. ServerFindings.Backups((await BackupHealth.ReadAsync(cluster, token))?.Problems ?? []),
+                ],
                 await measured
             );
         }

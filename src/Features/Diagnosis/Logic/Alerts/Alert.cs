@@ -1,4 +1,4 @@
-using Orchestrator.Diagnosis.Text;
+using Orchestrator.ApiMachinery.Display;
 using Orchestrator.Model.Meta;
 
 namespace Orchestrator.Diagnosis.Alerts;

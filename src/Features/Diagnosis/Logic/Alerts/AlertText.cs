@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using Orchestrator.Diagnosis.Text;
+using Orchestrator.ApiMachinery.Display;
 
 namespace Orchestrator.Diagnosis.Alerts;
 

@@ -1,5 +1,5 @@
 using System.Net;
-using Orchestrator.Diagnosis.Text;
+using Orchestrator.ApiMachinery.Display;
 using Orchestrator.Model.Outcomes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Policies;

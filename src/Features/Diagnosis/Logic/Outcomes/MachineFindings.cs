@@ -230,7 +230,7 @@ public sealed class MachineFindings
         var closed = FailuresToNodes(Checks.IngressPort)
             .Where(test =>
                 !_diagnoser.ServerChecks.Any(each =>
-                    each.Summary.StartsWith(test.Target + ServerFindings.Blocked, StringComparison.Ordinal)
+                    each.Summary.StartsWith(test.Target + DependencyChecks.ServerBlocked, StringComparison.Ordinal)
                 )
             )
             .ToList();

@@ -1,12 +1,9 @@
 using System.Security.Cryptography;
 using System.Text;
-using Grpc.Core;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts;
 using Orchestrator.Diagnosis;
 using Orchestrator.Diagnosis.Alerts;
-using Orchestrator.Model.Meta;
-using Orchestrator.Model.State;
 using Orchestrator.ServerCore.Security;
 
 namespace Orchestrator.ControlPlane.Alerts;

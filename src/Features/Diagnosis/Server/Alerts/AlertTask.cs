@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Orchestrator.ApiServer.Pipeline;
 using Orchestrator.Contracts.Outcomes;
+using Orchestrator.ControlPlane.Servers;
 using Orchestrator.ControlPlane.Telemetry;
 using Orchestrator.Diagnosis;
 using Orchestrator.Model.Outcomes;

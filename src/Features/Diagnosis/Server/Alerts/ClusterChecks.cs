@@ -3,6 +3,7 @@ using Orchestrator.Contracts;
 using Orchestrator.Contracts.Outcomes;
 using Orchestrator.ControlPlane.Metrics;
 using Orchestrator.ControlPlane.Nodes;
+using Orchestrator.ControlPlane.Servers;
 using Orchestrator.Diagnosis;
 using Orchestrator.Diagnosis.Alerts;
 using Orchestrator.Diagnosis.Outcomes;

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
+using Orchestrator.ControlPlane.Servers;
 using Orchestrator.Diagnosis;
 using Orchestrator.Diagnosis.Alerts;
 using Orchestrator.Model.State;

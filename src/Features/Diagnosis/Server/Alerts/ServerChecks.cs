@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Orchestrator.ApiServer.Nodes;
 using Orchestrator.Contracts;
+using Orchestrator.ControlPlane.Servers;
 using Orchestrator.Diagnosis;
 using Orchestrator.Diagnosis.Outcomes;
 using Orchestrator.Model.Configuration;

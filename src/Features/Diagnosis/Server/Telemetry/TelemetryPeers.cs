@@ -3,6 +3,7 @@ using Orchestrator.Contracts;
 using Orchestrator.Contracts.Outcomes;
 using Orchestrator.Contracts.Telemetry;
 using Orchestrator.ControlPlane.Metrics;
+using Orchestrator.ControlPlane.Nodes;
 using Orchestrator.Model.Outcomes;
 using Orchestrator.ServerCore;
 using Orchestrator.ServerCore.Peering;
@@ -22,7 +23,7 @@ sealed class TelemetryPeers(
     Downtime downtime,
     ControlPlaneOptions options,
     TimeProvider clock
-)
+) : ITelemetryPeer
 {
     const int BatchSize = 500;
 
@@ -82,6 +83,14 @@ sealed class TelemetryPeers(
         if (options.KeepsMetrics)
             incidents.Write(batch);
     }
+
+    public Task StoreAsync(IncidentBatch batch) => TelemetryWork.RunAsync(() => Store(batch));
+
+    public Task SendAsync(MetricsSyncRequest request, IServerStreamWriter<MetricsBatch> stream, CancellationToken token) =>
+        TelemetryWork.StreamAsync(NewerMetrics(request), stream, token);
+
+    public Task SendAsync(IncidentSyncRequest request, IServerStreamWriter<IncidentBatch> stream, CancellationToken token) =>
+        TelemetryWork.StreamAsync(NewerIncidents(request.SinceMilliseconds), stream, token);
 
     /// <summary>The minutes of a day that this server has from more reporters than the caller.</summary>
     public IEnumerable<MetricsBatch> NewerMetrics(MetricsSyncRequest request)

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Grpc.Core;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
 using Orchestrator.Contracts;

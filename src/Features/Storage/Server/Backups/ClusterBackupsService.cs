@@ -4,7 +4,6 @@ using Orchestrator.ApiServer.Access;
 using Orchestrator.ApiServer.Grpc;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Backups;
-using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Reconcile;

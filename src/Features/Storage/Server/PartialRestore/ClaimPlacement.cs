@@ -5,7 +5,6 @@ using Orchestrator.Model.Storage;
 using Orchestrator.Model.Storage.Operations;
 using Orchestrator.Model.Workloads;
 using Orchestrator.Reconcile.Volumes.Moves;
-using Orchestrator.Registry;
 
 namespace Orchestrator.Volumes.PartialRestore;
 
@@ -21,7 +20,7 @@ sealed class ClaimPlacement(BackupView view, string target)
 
     /// <summary>The claims that a workload names, or that its claim templates produced.</summary>
     public static IEnumerable<PersistentVolumeClaim> ClaimsOf(ClusterState state, Resource workload) =>
-        (ImageUsage.SpecOf(workload)?.Claims(workload.Namespace) ?? [])
+        (WorkloadTraits.PodSpecOf(workload)?.Claims(workload.Namespace) ?? [])
             .Select(state.Find)
             .OfType<PersistentVolumeClaim>()
             .Concat(ByOrdinal(state, workload).SelectMany(claims => claims));
@@ -82,7 +81,7 @@ sealed class ClaimPlacement(BackupView view, string target)
         (
             from kind in (string[])[Deployment.KindName, StatefulSet.KindName, CronJob.KindName]
             from workload in then.In<Resource>(kind, @namespace)
-            let spec = ImageUsage.SpecOf(workload) ?? new()
+            let spec = WorkloadTraits.PodSpecOf(workload) ?? new()
             from own in ByOrdinal(then, workload).Select(claims => claims.Select(each => each.Name)).DefaultIfEmpty([])
             let names = own.Concat(spec.Claims(@namespace).Select(key => key.Name)).ToList()
             where names.Exists(name => ClaimGroup.PodsOf(then, @namespace, [name]).Count == 0)

@@ -2,7 +2,7 @@ using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Policies;
 using Orchestrator.Model.State;
-using Orchestrator.Registry;
+using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Volumes.PartialRestore;
 
@@ -27,7 +27,7 @@ static class CopyTarget
         state.Find<Namespace>(Namespace.KindName, "", target) is { } home
         && NamespaceIsolation.Read(home, NamespaceIsolation.LevelAnnotation) is null
         && NamespaceIsolation.Of(home) == IsolationLevel.None
-        && steps.Any(step => step.Operations.Count > 0 && ImageUsage.SpecOf(step.Object) is not null)
+        && steps.Any(step => step.Operations.Count > 0 && WorkloadTraits.PodSpecOf(step.Object) is not null)
             ? home
             : null;
 
@@ -35,7 +35,7 @@ static class CopyTarget
     public static string? Problem(ClusterState state, Namespace home) =>
         state
             .Objects.Keys.SelectMany(kind => state.In<Resource>(kind, home.Name))
-            .Any(each => each is not Pod pod ? ImageUsage.SpecOf(each) is not null : !pod.IsTerminal())
+            .Any(each => each is not Pod pod ? WorkloadTraits.PodSpecOf(each) is not null : !pod.IsTerminal())
             ? $"namespace {home.Name} has workloads of its own, which the copy's isolation would cut off; choose a new namespace, "
                 + $"or decide first with `orch isolation enforce {home.Name}` or `orch isolation lift {home.Name}`"
             : null;

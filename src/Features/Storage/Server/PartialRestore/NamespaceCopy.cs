@@ -32,7 +32,7 @@ static class NamespaceCopy
             (Unstructured, var group)
                 when !isNamed && group.Contains('.') && !group.EndsWith(".k8s.io", StringComparison.Ordinal) =>
                 "its operator may use the original's hosts or storage; restore it by name to copy it",
-            _ => ImageUsage.SpecOf(saved) switch
+            _ => WorkloadTraits.PodSpecOf(saved) switch
             {
                 { HostNetwork: true } => "it would take the original's ports on the host network",
                 { } spec when spec.Volumes.Any(volume => WritesShared(spec, volume)) =>
@@ -67,7 +67,7 @@ static class NamespaceCopy
         if (Mentions(saved, $".{source}.svc"))
             note($"it still names a Service of {source}");
         if (
-            ImageUsage.SpecOf(copy) is { } spec
+            WorkloadTraits.PodSpecOf(copy) is { } spec
             && spec.AllContainers().Any(each => each.Ports.Any(port => port.HostPort > 0))
         )
         {

@@ -172,7 +172,7 @@ sealed class RestorePlan
         if (live is not null)
             return Existing(Confinement.Keep(wanted, live), live, note);
         Warnings.AddRange(
-            from volume in ImageUsage.SpecOf(wanted)?.Volumes ?? []
+            from volume in WorkloadTraits.PodSpecOf(wanted)?.Volumes ?? []
             where volume.HostPath is not null
             select $"{wanted.Key}: host path {volume.HostPath?.Path} is not restored; its pods use what is on their node"
         );
@@ -236,7 +236,7 @@ sealed class RestorePlan
 
     // A VolumeRestore fails rather than restart such pods.
     bool IsTiedToRestoringVolume(Resource saved) =>
-        (saved is DaemonSet || (saved is not Pod && ImageUsage.SpecOf(saved)?.NodeName is not null))
+        (saved is DaemonSet || (saved is not Pod && WorkloadTraits.PodSpecOf(saved)?.NodeName is not null))
         && ClaimPlacement
             .ClaimsOf(_view.Then, saved)
             .Any(claim => Claims.Restores.Exists(each => each.Spec.ClaimName == claim.Name));

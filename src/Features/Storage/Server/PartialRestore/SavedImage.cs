@@ -2,6 +2,7 @@ using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
+using Orchestrator.Model.Workloads;
 using Orchestrator.Registry;
 
 namespace Orchestrator.Volumes.PartialRestore;
@@ -21,7 +22,7 @@ sealed record SavedImage(string Reference, ManifestEntry Manifest)
         return (
             from owner in objects
             from workload in owner is Unstructured ? view.Then.OwnedBy(owner.Metadata.Uid ?? "") : [owner]
-            from used in ImageUsage.SpecOf(workload)?.Images() ?? []
+            from used in WorkloadTraits.PodSpecOf(workload)?.Images() ?? []
             let image = ImageReference.Parse(used.Name, index)
             where image is not null
             let manifest = index.Resolve(image.Repository, image.Reference)

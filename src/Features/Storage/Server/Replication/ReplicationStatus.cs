@@ -1,11 +1,12 @@
 using System.Collections.Concurrent;
 using Orchestrator.Contracts;
+using Orchestrator.ControlPlane.Metrics;
 using Orchestrator.Reconcile.Volumes.Replication;
 
 namespace Orchestrator.Volumes.Replication;
 
 /// <summary>What the leader knows of each standby now. Lag changes every second, so it stays out of the store.</summary>
-sealed class ReplicationStatus(TimeProvider clock)
+sealed class ReplicationStatus(TimeProvider clock) : IReplicaReports
 {
     readonly ConcurrentDictionary<string, StandbyProgress> _standbys = [];
     volatile IReadOnlyList<GroupStatus> _groups = [];

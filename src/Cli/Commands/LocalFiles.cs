@@ -1,7 +1,7 @@
 using Orchestrator.Cli.Native;
-using Orchestrator.Compose.Files;
+using Orchestrator.Manifests.Files;
 
-namespace Orchestrator.Cli.Commands.Applications.Compose;
+namespace Orchestrator.Cli.Commands;
 
 /// <summary>This machine's files.</summary>
 sealed class LocalFiles : IFileReader

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Orchestrator.Diagnosis.Text;
+namespace Orchestrator.ApiMachinery.Display;
 
 /// <summary>
 /// Makes text from the cluster safe to print. Whoever writes an annotation or an Event could otherwise move the

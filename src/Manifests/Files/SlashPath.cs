@@ -1,4 +1,4 @@
-namespace Orchestrator.Compose.Files;
+namespace Orchestrator.Manifests.Files;
 
 /// <summary>
 /// <see cref="Path"/> as on Linux, whatever system this runs on: paths become parts of manifests, which must not depend

@@ -1,6 +1,6 @@
 using Orchestrator.ApiMachinery.Registry;
 
-namespace Orchestrator.Diagnosis.Text;
+namespace Orchestrator.ApiMachinery.Display;
 
 /// <summary>How messages name kinds and objects.</summary>
 public static class ObjectText

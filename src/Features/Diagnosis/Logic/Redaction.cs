@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 
-namespace Orchestrator.Diagnosis.Text;
+namespace Orchestrator.Diagnosis;
 
 /// <summary>
 /// Objects and findings for strangers. Text is kept only in listed fields, because passwords also turn up in commands,

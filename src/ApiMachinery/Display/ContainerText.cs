@@ -1,6 +1,6 @@
 using Orchestrator.Model.Pods;
 
-namespace Orchestrator.Diagnosis.Text;
+namespace Orchestrator.ApiMachinery.Display;
 
 /// <summary>A container's settings as <c>kubectl describe</c> words them. Secrets are named, never read.</summary>
 public static class ContainerText

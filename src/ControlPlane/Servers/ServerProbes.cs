@@ -1,17 +1,13 @@
 using Grpc.Core;
 using Orchestrator.Contracts;
-using Orchestrator.Diagnosis;
 using Orchestrator.ServerCore.Peering;
 using Orchestrator.Store;
 
-namespace Orchestrator.ControlPlane.Alerts;
+namespace Orchestrator.ControlPlane.Servers;
 
 /// <param name="Status">Null if it did not respond.</param>
 /// <param name="RejectsUs">It says that the calling server was removed from the cluster.</param>
-sealed record ServerProbe(string Name, bool IsVoter, ServerStatus? Status, bool RejectsUs = false)
-{
-    public ServerReport Report() => new(Name, IsVoter, Status?.Failure, Status?.Conflicts ?? []);
-}
+sealed record ServerProbe(string Name, bool IsVoter, ServerStatus? Status, bool RejectsUs = false);
 
 /// <summary>Asks each server for its status, as <c>orch status</c> does.</summary>
 sealed class ServerProbes(ClusterStore store, PeerClients peers)

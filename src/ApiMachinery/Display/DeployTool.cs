@@ -2,7 +2,7 @@ using Orchestrator.Model.Meta;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.Workloads;
 
-namespace Orchestrator.Diagnosis;
+namespace Orchestrator.ApiMachinery.Display;
 
 /// <summary>The tool that deploys an object from a source of its own, and so overwrites a rollback.</summary>
 /// <param name="Owner">As in "the Helm release web".</param>

@@ -3,7 +3,7 @@ using Orchestrator.Model;
 using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;
 
-namespace Orchestrator.Diagnosis.Text;
+namespace Orchestrator.ApiMachinery.Display;
 
 /// <summary>What differs between two versions of an object, field by field.</summary>
 public static class FieldChanges

@@ -1,4 +1,4 @@
-namespace Orchestrator.Compose.Files;
+namespace Orchestrator.Manifests.Files;
 
 /// <summary>
 /// The user's files, by absolute paths. Each member throws <see cref="IOException"/> or
@@ -19,7 +19,11 @@ public interface IFileReader
     byte[]? Read(string path, int maxBytes);
 }
 
-public sealed record FileEntry(FileKind Kind, long Length, UnixFileMode Mode);
+public sealed record FileEntry(FileKind Kind, long Length, UnixFileMode Mode)
+{
+    /// <summary>Names of files that only keep an empty directory in Git.</summary>
+    public static IReadOnlyList<string> Placeholders { get; } = [".gitkeep", ".keep", ".gitignore"];
+}
 
 public enum FileKind
 {
