@@ -1,4 +1,5 @@
 using Orchestrator.Model.Nodes;
+using Orchestrator.Model.Values;
 
 namespace Orchestrator.Contracts;
 
@@ -58,7 +59,7 @@ public sealed class SessionPatience
     public TimeSpan NextPause(double chance)
     {
         var pause = _pause;
-        _pause = _pause * 2 < LongestPause ? _pause * 2 : LongestPause;
+        _pause = Backoff.Next(_pause, LongestPause);
         return pause + (_spread * chance);
     }
 }

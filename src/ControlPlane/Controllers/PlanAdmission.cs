@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Orchestrator.Model.Events;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
+using Orchestrator.Model.Values;
 using Orchestrator.Model.Workloads;
 using Orchestrator.Reconcile;
 using Orchestrator.Reconcile.Events;
@@ -43,7 +44,7 @@ sealed class PlanAdmission(ClusterStore store, LeaderWriter writer, TimeProvider
         (admitted, var exceeded) = RejectedPlans.WithinQuota(store.Current, workload, admitted, clock.GetUtcNow());
         if ((reason = exceeded ?? reason) is null)
             return admitted;
-        var delay = last is null ? FirstDelay : TimeSpan.FromTicks(Math.Min(2 * last.Delay.Ticks, MaxDelay.Ticks));
+        var delay = Backoff.Next(last?.Delay, FirstDelay, MaxDelay);
         var rejection = _rejections[work] = waiting ?? new Rejection(version, reason, clock.GetTimestamp(), delay);
         if (waiting is null && ReplicaOwner.From(workload) is null) // whose Event follows from its condition
             await RecordAsync(state, workload, reason, token);

@@ -7,6 +7,7 @@ using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Storage.Operations;
+using Orchestrator.Model.Values;
 using Orchestrator.Reconcile.Volumes;
 using Orchestrator.Reconcile.Volumes.Inventory;
 using Orchestrator.Reconcile.Volumes.Moves;
@@ -39,7 +40,7 @@ sealed partial class ReclaimLoop(ClusterStore store, NodeCalls calls, TimeProvid
             foreach (var each in due.Where(each => !refused.TryGetValue(each.Volume.Name, out var last) || now - last.Since >= last.Delay))
             {
                 if (await TryDiscardAsync(each, writer, token)) refused.Remove(each.Volume.Name);
-                else refused[each.Volume.Name] = (now, refused.TryGetValue(each.Volume.Name, out var last) ? TimeSpan.FromTicks(Math.Min(last.Delay.Ticks * 2, LongestRetry.Ticks)) : FirstRetry);
+                else refused[each.Volume.Name] = (now, refused.TryGetValue(each.Volume.Name, out var last) ? Backoff.Next(last.Delay, LongestRetry) : FirstRetry);
             }
 
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(token);

@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Orchestrator.Contracts;
+using Orchestrator.Model.Values;
 
 namespace Orchestrator.ControlPlane.Controllers;
 
@@ -123,7 +124,7 @@ sealed class WorkQueue<TKey>(TimeProvider clock, Func<TKey, string>? tenantOf = 
             {
                 var failures = _failures.GetValueOrDefault(key);
                 _failures[key] = failures + 1;
-                again = TimeSpan.FromTicks(Math.Min(LongestDelay.Ticks, FirstDelay.Ticks << Math.Min(failures, 20)));
+                again = Backoff.After(failures + 1, FirstDelay, LongestDelay);
             }
             else
             {

@@ -6,6 +6,7 @@ using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
 using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;
+using Orchestrator.Model.Values;
 using Orchestrator.ServerCore;
 using Orchestrator.ServerCore.Peering;
 using Orchestrator.Store;
@@ -51,7 +52,7 @@ sealed partial class EncryptionLoop(
             var revision = store.Current.Revision;
             var succeeded =
                 store.IsLeader && CanEnable ? await TryEnableAsync(stoppingToken) : await TryEraseAsync(stoppingToken);
-            pause = succeeded ? Interval : TimeSpan.FromTicks(long.Min(2 * pause.Ticks, MaxBackoff.Ticks));
+            pause = succeeded ? Interval : Backoff.Next(pause, MaxBackoff);
             await Task.Delay(pause, clock, stoppingToken);
 
             // Keys, purges and servers' features are records; a Secret may have been proposed under the old key.

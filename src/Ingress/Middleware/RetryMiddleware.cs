@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Orchestrator.Ingress.Forwarding;
 using Orchestrator.Ingress.Outcomes;
+using Orchestrator.Model.Values;
 using Yarp.ReverseProxy;
 using Yarp.ReverseProxy.Forwarder;
 using Yarp.ReverseProxy.Model;
@@ -46,7 +47,7 @@ sealed class RetryMiddleware(RequestDelegate next, IProxyStateLookup present, Re
             {
                 untried = ready.DestinationsState.AvailableDestinations;
                 tried.Clear();
-                backoff = backoff * 2 < MaxBackoff ? backoff * 2 : MaxBackoff;
+                backoff = Backoff.Next(backoff, MaxBackoff);
             }
             else if (tried.Count == 1 && untried.Count == 0 && WasClosed(context.GetForwarderErrorFeature()) && pods.Contains(failed)) untried = [failed];
             else if (!waits || untried.Count == 0 || pods.Contains(failed)) outcomes.Attempted(context, elapsed); // a pod that was replaced has not failed

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
+using Orchestrator.Model.Values;
 
 namespace Orchestrator.NodeAgent.Supervision;
 
@@ -56,7 +57,7 @@ public sealed partial class LoopSupervisor(TimeProvider time, ILogger log)
             if (time.GetElapsedTime(started) >= Probation)
                 backOff = FirstBackOff;
             await Task.Delay(backOff, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            backOff = backOff < MaxBackOff ? backOff * 2 : MaxBackOff;
+            backOff = Backoff.Next(backOff, MaxBackOff);
         } while (!cancel.IsCancellationRequested);
     }
 

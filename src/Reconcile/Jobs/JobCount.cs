@@ -1,5 +1,6 @@
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Values;
 using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Reconcile.Jobs;
@@ -50,15 +51,12 @@ sealed class JobCount
     /// <summary>When the back-off for the failures since the last success ends, ignored ones included.</summary>
     public DateTimeOffset? BackoffEnd() =>
         _job.Spec.BackoffLimitPerIndex is null && _failures.FindAll(end => !(end <= _lastSuccess)) is [_, ..] recent
-            ? recent.Max() + Backoff(recent.Count)
+            ? recent.Max() + Backoff.After(recent.Count, FirstBackoff, MaxBackoff)
             : null;
 
     public bool IsFinished(int index) => Completed.Contains(index) || FailedIndexes.Contains(index);
 
     public bool Has(Pod pod) => Counted.Contains(pod.Metadata.Uid ?? "");
-
-    static TimeSpan Backoff(int failures) =>
-        TimeSpan.FromTicks(Math.Min(MaxBackoff.Ticks, FirstBackoff.Ticks << Math.Clamp(failures - 1, 0, 10)));
 
     void Add(Pod pod, bool isNew)
     {
@@ -105,7 +103,10 @@ sealed class JobCount
             {
                 var action = FailurePolicy.Match(_job, pod).Action;
                 attempts = attempts.AfterFailure(isIgnored: action == PodFailureAction.Ignore);
-                attempts = attempts with { BackoffEnd = EndOf(pod) + Backoff(attempts.Total) };
+                attempts = attempts with
+                {
+                    BackoffEnd = EndOf(pod) + Backoff.After(attempts.Total, FirstBackoff, MaxBackoff),
+                };
                 if (action == PodFailureAction.FailIndex || attempts.Failures > limit)
                     FailedIndexes.Add(index);
             }

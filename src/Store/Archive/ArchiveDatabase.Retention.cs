@@ -11,7 +11,7 @@ sealed partial class ArchiveDatabase
     /// <summary>The streams that have dropped changes.</summary>
     public List<StreamFloor> StreamFloors() =>
         [
-            .. Query(
+            .. _file.Query(
                 row => new StreamFloor
                 {
                     Stream = StreamOf(row, 0),
@@ -26,18 +26,18 @@ sealed partial class ArchiveDatabase
     public void RaiseFloor(StreamFloor floor) => RaiseFloor(IdOf(floor.Stream), floor.Revision, floor.UnixMilliseconds);
 
     /// <summary>Notes that all up to the head is older than this reading of the local clock. Other servers' clocks may be wrong.</summary>
-    public void Mark(long localTime) => Run("INSERT OR IGNORE INTO marks VALUES(?1, ?2)", Head, localTime);
+    public void Mark(long localTime) => _file.Run("INSERT OR IGNORE INTO marks VALUES(?1, ?2)", Head, localTime);
 
     /// <summary>One step of removing what was marked before a local time, or exceeds a count.</summary>
     /// <returns>False when nothing was left to remove.</returns>
     public bool Expire(long cutoff, int? maxRevisions)
     {
-        var last = Number("SELECT max(revision) FROM marks WHERE local_time < ?1", cutoff) ?? 0;
+        var last = _file.Number("SELECT max(revision) FROM marks WHERE local_time < ?1", cutoff) ?? 0;
         if (maxRevisions is { } count)
         {
             var beyond =
                 $"SELECT DISTINCT id >> {ChangeCodec.PositionBits} FROM changes ORDER BY id DESC LIMIT 1 OFFSET ?1";
-            last = long.Max(last, Number(beyond, count) ?? 0);
+            last = long.Max(last, _file.Number(beyond, count) ?? 0);
         }
 
         if (Oldest("id <= ?1", ChangeCodec.LastIdOf(last)) is not [.., var (id, time, _)])
@@ -46,9 +46,9 @@ sealed partial class ArchiveDatabase
         {
             var revision = id >> ChangeCodec.PositionBits;
             SetFloor(revision > Floor.Revision ? (revision, time) : Floor, isPartial: false);
-            Run("DELETE FROM changes WHERE id <= ?1", id);
-            Run("DELETE FROM marks WHERE revision < ?1", last);
-            Run("DELETE FROM streams WHERE bytes = 0 AND floor <= ?1", revision);
+            _file.Run("DELETE FROM changes WHERE id <= ?1", id);
+            _file.Run("DELETE FROM marks WHERE revision < ?1", last);
+            _file.Run("DELETE FROM streams WHERE bytes = 0 AND floor <= ?1", revision);
         });
         return true;
     }
@@ -57,10 +57,10 @@ sealed partial class ArchiveDatabase
     /// <returns>False when it fits.</returns>
     public bool Trim(HistoryTier tier, long maxBytes)
     {
-        var excess = (Number("SELECT sum(bytes) FROM streams WHERE tier = ?1", (int)tier) ?? 0) - maxBytes;
+        var excess = (_file.Number("SELECT sum(bytes) FROM streams WHERE tier = ?1", (int)tier) ?? 0) - maxBytes;
         if (excess <= 0)
             return false;
-        var stream = Number(
+        var stream = _file.Number(
             """
             SELECT id FROM streams WHERE tier = ?1 AND namespace =
                 (SELECT namespace FROM streams WHERE tier = ?1 GROUP BY namespace ORDER BY sum(bytes) DESC LIMIT 1)
@@ -73,7 +73,7 @@ sealed partial class ArchiveDatabase
         var (id, time, _) = rows.FirstOrDefault(row => (excess -= row.Bytes) <= 0, rows[^1]);
         Transact(() =>
         {
-            Run("DELETE FROM changes WHERE stream = ?1 AND id <= ?2", stream, id);
+            _file.Run("DELETE FROM changes WHERE stream = ?1 AND id <= ?2", stream, id);
             RaiseFloor(stream, id >> ChangeCodec.PositionBits, time);
         });
         return true;
@@ -81,7 +81,7 @@ sealed partial class ArchiveDatabase
 
     List<(long Id, long Time, long Bytes)> Oldest(string condition, long? value) =>
         [
-            .. Query(
+            .. _file.Query(
                 row => (row.GetInt64(0), row.GetInt64(1), row.GetInt64(2)),
                 $"SELECT id, time, length(content) + {RowBytes} FROM changes WHERE {condition} ORDER BY id LIMIT {RowsPerStep}",
                 value
@@ -89,5 +89,10 @@ sealed partial class ArchiveDatabase
         ];
 
     void RaiseFloor(long? stream, long revision, long time) =>
-        Run("UPDATE streams SET floor = ?2, floor_time = ?3 WHERE id = ?1 AND floor < ?2", stream, revision, time);
+        _file.Run(
+            "UPDATE streams SET floor = ?2, floor_time = ?3 WHERE id = ?1 AND floor < ?2",
+            stream,
+            revision,
+            time
+        );
 }

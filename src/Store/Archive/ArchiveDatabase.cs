@@ -42,27 +42,26 @@ sealed partial class ArchiveDatabase : IDisposable
         FROM changes c JOIN streams s ON s.id = stream
         """;
 
-    readonly SqliteConnection _connection;
-    readonly Dictionary<string, SqliteCommand> _prepared = [];
+    readonly SqliteFile _file;
 
     /// <exception cref="NotSupportedException">A newer release wrote it.</exception>
     public ArchiveDatabase(string path)
     {
-        _connection = new(new SqliteConnectionStringBuilder { DataSource = path, Pooling = false }.ToString());
+        _file = new(path, busySeconds: 1);
         try
         {
-            _connection.Open();
+            _file.Open();
 
             // The exclusive lock spares the shared memory file, whose mapping can't grow on a full disk.
-            Run("PRAGMA locking_mode = EXCLUSIVE; PRAGMA synchronous = FULL; PRAGMA secure_delete = ON");
-            Run("PRAGMA cache_size = -1024; PRAGMA temp_store = MEMORY; PRAGMA journal_size_limit = 4194304");
-            var format = Number("PRAGMA user_version");
+            _file.Run("PRAGMA locking_mode = EXCLUSIVE; PRAGMA synchronous = FULL; PRAGMA secure_delete = ON");
+            _file.Run("PRAGMA cache_size = -1024; PRAGMA temp_store = MEMORY; PRAGMA journal_size_limit = 4194304");
+            var format = _file.Number("PRAGMA user_version");
             if (format > Format)
                 throw new NotSupportedException($"{path} has format {format}, and this version reads format {Format}");
             if (format == 0)
             {
-                Run("PRAGMA auto_vacuum = FULL; PRAGMA journal_mode = WAL");
-                Run($"BEGIN; {Schema} PRAGMA user_version = {Format}; COMMIT");
+                _file.Run("PRAGMA auto_vacuum = FULL; PRAGMA journal_mode = WAL");
+                _file.Run($"BEGIN; {Schema} PRAGMA user_version = {Format}; COMMIT");
             }
 
             ReadBounds();
@@ -81,36 +80,38 @@ sealed partial class ArchiveDatabase : IDisposable
     /// <summary>Another server may have what lies before the floor.</summary>
     public bool IsPartial { get; private set; }
 
-    public static bool IsCorrupt(Exception failure) =>
-        failure is SqliteException { SqliteErrorCode: SQLitePCL.raw.SQLITE_CORRUPT or SQLitePCL.raw.SQLITE_NOTADB };
-
     /// <summary>Atomic and durable.</summary>
     public void Transact(Action write)
     {
-        Run("BEGIN");
+        _file.Run("BEGIN");
         try
         {
             write();
-            Run("COMMIT");
+            _file.Run("COMMIT");
         }
         finally
         {
-            if (SQLitePCL.raw.sqlite3_get_autocommit(_connection.Handle) == 0)
-                Run("ROLLBACK");
+            if (_file.IsInTransaction)
+                _file.Run("ROLLBACK");
             ReadBounds();
         }
     }
 
     /// <summary>Overwrites deleted content, which the write-ahead log and the main file have until then.</summary>
-    public void Checkpoint() => Run("PRAGMA wal_checkpoint(TRUNCATE)");
+    public void Checkpoint() => _file.Run("PRAGMA wal_checkpoint(TRUNCATE)");
 
-    public void SetHead(long revision) => Run("UPDATE bounds SET head = max(head, ?1)", revision);
+    public void SetHead(long revision) => _file.Run("UPDATE bounds SET head = max(head, ?1)", revision);
 
     public void SetFloor((long Revision, long Time) floor, bool isPartial) =>
-        Run("UPDATE bounds SET floor = ?1, floor_time = ?2, is_partial = ?3", floor.Revision, floor.Time, isPartial);
+        _file.Run(
+            "UPDATE bounds SET floor = ?1, floor_time = ?2, is_partial = ?3",
+            floor.Revision,
+            floor.Time,
+            isPartial
+        );
 
     public void Insert(ArchivedChange row) =>
-        Run(
+        _file.Run(
             "INSERT OR IGNORE INTO changes VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)",
             row.Id,
             row.UnixMilliseconds,
@@ -124,13 +125,13 @@ sealed partial class ArchiveDatabase : IDisposable
             row.Content.ToByteArray()
         );
 
-    public void Delete(long id) => Run("DELETE FROM changes WHERE id = ?1", id);
+    public void Delete(long id) => _file.Run("DELETE FROM changes WHERE id = ?1", id);
 
-    public ArchivedChange? Find(long id) => Query(RowOf, $"{SelectRows} WHERE c.id = ?1", id).FirstOrDefault();
+    public ArchivedChange? Find(long id) => _file.Query(RowOf, $"{SelectRows} WHERE c.id = ?1", id).FirstOrDefault();
 
     /// <summary>Newest first.</summary>
     public IEnumerable<ArchivedChange> RowsUpTo(long lastId) =>
-        Query(
+        _file.Query(
             RowOf,
             $"{SelectRows} WHERE c.id > ?1 AND c.id <= ?2 ORDER BY c.id DESC",
             ChangeCodec.LastIdOf(Floor.Revision),
@@ -160,12 +161,18 @@ sealed partial class ArchiveDatabase : IDisposable
         );
 
     public List<long> SecretsNotUnder(string keyId) =>
-        [.. Query(row => row.GetInt64(0), "SELECT id FROM changes WHERE kind = 'Secret' AND key_id <> ?1", keyId)];
+        [
+            .. _file.Query(
+                row => row.GetInt64(0),
+                "SELECT id FROM changes WHERE kind = 'Secret' AND key_id <> ?1",
+                keyId
+            ),
+        ];
 
     /// <summary>The revisions with the latest time up to this one, and those within the skew before it.</summary>
     public List<(long Revision, long Time)> RevisionsNear(long time, long skew) =>
         [
-            .. Query(
+            .. _file.Query(
                 row => (row.GetInt64(0) >> ChangeCodec.PositionBits, row.GetInt64(1)),
                 """
                 SELECT max(id), time FROM changes
@@ -176,14 +183,9 @@ sealed partial class ArchiveDatabase : IDisposable
             ),
         ];
 
-    public long? FirstTime() => Number("SELECT time FROM changes ORDER BY id LIMIT 1");
+    public long? FirstTime() => _file.Number("SELECT time FROM changes ORDER BY id LIMIT 1");
 
-    public void Dispose()
-    {
-        foreach (var command in _prepared.Values)
-            command.Dispose();
-        _connection.Dispose();
-    }
+    public void Dispose() => _file.Dispose();
 
     static ArchivedChange RowOf(SqliteDataReader row) =>
         new()
@@ -233,7 +235,7 @@ sealed partial class ArchiveDatabase : IDisposable
             filter.OnlyReplacedImages ? "INDEXED BY images"
             : filter is { Namespace: null, Kind: null } && columns == "id" ? ""
             : "INDEXED BY by_object";
-        return Query(
+        return _file.Query(
             read,
             $"SELECT {columns} FROM changes {index} WHERE {string.Join(" AND ", conditions.OfType<string>())} {rest}",
             afterId,
@@ -247,39 +249,15 @@ sealed partial class ArchiveDatabase : IDisposable
     long? IdOf(HistoryStream stream)
     {
         object[] name = [(int)stream.Tier, stream.Namespace, stream.Source];
-        return Number("SELECT id FROM streams WHERE tier = ?1 AND namespace = ?2 AND source = ?3", name)
-            ?? Number("INSERT INTO streams(tier, namespace, source) VALUES(?1, ?2, ?3) RETURNING id", name);
+        return _file.Number("SELECT id FROM streams WHERE tier = ?1 AND namespace = ?2 AND source = ?3", name)
+            ?? _file.Number("INSERT INTO streams(tier, namespace, source) VALUES(?1, ?2, ?3) RETURNING id", name);
     }
 
     void ReadBounds() =>
-        (Floor, Head, IsPartial) = Query(
+        (Floor, Head, IsPartial) = _file
+            .Query(
                 row => ((row.GetInt64(0), row.GetInt64(1)), row.GetInt64(2), row.GetBoolean(3)),
                 "SELECT floor, floor_time, head, is_partial FROM bounds"
             )
             .Single();
-
-    void Run(string sql, params object?[] values) => Prepared(sql, values).ExecuteNonQuery();
-
-    long? Number(string sql, params object?[] values) => Prepared(sql, values).ExecuteScalar() as long?;
-
-    IEnumerable<T> Query<T>(Func<SqliteDataReader, T> read, string sql, params object?[] values)
-    {
-        using var rows = Prepared(sql, values).ExecuteReader();
-        while (rows.Read())
-            yield return read(rows);
-    }
-
-    SqliteCommand Prepared(string sql, object?[] values)
-    {
-        if (!_prepared.TryGetValue(sql, out var command))
-        {
-            _prepared[sql] = command = new(sql, _connection) { CommandTimeout = 1 };
-            for (var number = 1; number <= values.Length; number++)
-                command.Parameters.Add(new SqliteParameter { ParameterName = $"?{number}" });
-        }
-
-        for (var index = 0; index < values.Length; index++)
-            command.Parameters[index].Value = values[index];
-        return command;
-    }
 }

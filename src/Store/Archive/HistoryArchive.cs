@@ -252,7 +252,7 @@ public sealed partial class HistoryArchive : IDisposable
     /// <summary>Gives up the damaged part, which is then copied from another server.</summary>
     bool TryRepair(Exception failure)
     {
-        if (failure is not DamagedChangeException && !ArchiveDatabase.IsCorrupt(failure))
+        if (failure is not DamagedChangeException && !SqliteFile.IsCorrupt(failure))
             return false;
         Damage.Failed($"{FilePath}: {failure.Message}");
         lock (_access)

@@ -1,5 +1,6 @@
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
+using Orchestrator.Model.Values;
 using Orchestrator.Reconcile;
 using Orchestrator.Reconcile.Certificates;
 using Orchestrator.ServerCore.Leading;
@@ -44,7 +45,7 @@ sealed class AcmeRegistrations(string scope, LeaderWriter writer, TimeProvider c
             is not { } issuer
         )
             return false;
-        var delay = new[] { (LastAttempt(state, issuer)?.Delay * 2) ?? FirstDelay, MaxDelay }.Min();
+        var delay = Backoff.Next(LastAttempt(state, issuer)?.Delay, FirstDelay, MaxDelay);
         try
         {
             using var session = new AcmeSession(state, issuer, clock);

@@ -8,6 +8,7 @@ using Orchestrator.Model.Certificates;
 using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
+using Orchestrator.Model.Values;
 using Orchestrator.Reconcile.Certificates;
 using Orchestrator.ServerCore;
 using Orchestrator.ServerCore.Leading;
@@ -153,7 +154,7 @@ sealed partial class CertificateLoop(ClusterStore store, Spread spread, TimeProv
     async Task<Attempt> TryIssueAsync(ClusterState state, CertificateOrder order, Attempt? last, Validations validations, LeaderWriter writer, CancellationToken token)
     {
         // Also after a success: if it is due again at once, the authority must not be asked without end.
-        var pause = last is null ? FirstPause : TimeSpan.FromTicks(Math.Min(last.Pause.Ticks * 2, LongestPause.Ticks));
+        var pause = Backoff.Next(last?.Pause, FirstPause, LongestPause);
         var open = last?.Open ?? new OpenOrder();
         try
         {

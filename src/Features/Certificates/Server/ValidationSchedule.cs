@@ -1,3 +1,5 @@
+using Orchestrator.Model.Values;
+
 namespace Orchestrator.ControlPlane.Acme;
 
 /// <summary>
@@ -46,7 +48,7 @@ sealed class ValidationSchedule(DateTimeOffset began, bool isRenewal)
     {
         var passes = Last?.Reachability is null or Reachability.Passed;
         var delay =
-            _streak > 0 ? Backoff(passes ? 2 * Minute : 15 * Minute)
+            _streak > 0 ? Delay(passes ? 2 * Minute : 15 * Minute)
             : passes || isRenewal ? TimeSpan.Zero
             : Last?.Reachability == Reachability.WrongResponse ? 5 * Minute
             : Minute;
@@ -55,6 +57,5 @@ sealed class ValidationSchedule(DateTimeOffset began, bool isRenewal)
         return recent.Skip(allowed - 1).Take(1).Select(each => each + Hour).Append(_since + delay).Max();
     }
 
-    TimeSpan Backoff(TimeSpan first) =>
-        new[] { first * (1 << Math.Min(_streak - 1, 10)), _failures < ManyFailures ? Hour : 6 * Hour }.Min();
+    TimeSpan Delay(TimeSpan first) => Backoff.After(_streak, first, _failures < ManyFailures ? Hour : 6 * Hour);
 }

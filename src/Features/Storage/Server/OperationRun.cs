@@ -5,6 +5,7 @@ using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Storage.Operations;
+using Orchestrator.Model.Values;
 using Orchestrator.Store;
 using Phase = Orchestrator.Model.Storage.Operations.VolumeOperationPhase;
 
@@ -79,7 +80,7 @@ sealed class OperationRun(VolumeCluster cluster, ResourceKey key, string uid)
                         Status.Phase: Phase.Stopping or Phase.Finalizing
                     };
                 await Task.Delay(isHeld ? FirstRetry : delay, cluster.Clock, token);
-                delay = TimeSpan.FromTicks(Math.Min(delay.Ticks * 2, LongestRetry.Ticks));
+                delay = Backoff.Next(delay, LongestRetry);
             }
         }
     }

@@ -4,6 +4,7 @@ using Orchestrator.Model.Storage;
 using Orchestrator.NodeAgent.Contents;
 using Orchestrator.NodeAgent.Uplink;
 using Orchestrator.NodeAgent.Volumes.Csi;
+using Orchestrator.Oci;
 
 namespace Orchestrator.NodeAgent.Volumes.External;
 
@@ -24,7 +25,7 @@ sealed class ExternalVolumes(
     /// <summary>Orders a new use of an attachment and the promise not to use it.</summary>
     readonly Lock _attachments = new();
 
-    readonly KeyedLock _turns = new();
+    readonly KeyedLock<string> _turns = new();
 
     public MountRecords Records => records;
 
@@ -70,7 +71,7 @@ sealed class ExternalVolumes(
     /// <param name="isDue">Asked once nothing else is being done with the volume.</param>
     public async Task UnmountAsync(MountRecord record, Func<bool> isDue, CancellationToken cancel)
     {
-        using var turn = await _turns.TakeAsync(record.Shared, cancel);
+        using var turn = await _turns.AcquireAsync(record.Shared, cancel);
         if (records.Find(record.PodUid, record.Names[0]) is null || !isDue())
             return;
         var isLast = !records.All.Any(other => other.Shared == record.Shared && other.Id != record.Id);
@@ -82,7 +83,7 @@ sealed class ExternalVolumes(
     /// <returns>False if it has been unmounted meanwhile.</returns>
     public async Task<bool> WhileMountedAsync(MountRecord record, Func<Task> call, CancellationToken cancel)
     {
-        using var turn = await _turns.TakeAsync(record.Shared, cancel);
+        using var turn = await _turns.AcquireAsync(record.Shared, cancel);
         if (records.Find(record.PodUid, record.Names[0]) is not { IsReady: true })
             return false;
         await call();
@@ -126,7 +127,7 @@ sealed class ExternalVolumes(
             throw new IOException(
                 "an inline volume of the pod has the name of one of its PersistentVolumes; rename it"
             );
-        using var turn = await _turns.TakeAsync(record.Shared, cancel);
+        using var turn = await _turns.AcquireAsync(record.Shared, cancel);
         lock (_attachments)
         {
             CheckAttached(volume);

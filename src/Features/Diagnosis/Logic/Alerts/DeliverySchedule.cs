@@ -1,3 +1,5 @@
+using Orchestrator.Model.Values;
+
 namespace Orchestrator.Diagnosis.Alerts;
 
 /// <summary>When one receiver is tried: with backoff after a failure, and periodically if its format needs that.</summary>
@@ -19,7 +21,7 @@ public sealed class DeliverySchedule
     {
         var waited = (now - _attempted).Duration(); // the clock may have been set back
         return waited >= Period
-            || (_failures == 0 ? hasNews : waited >= FirstBackoff * (1 << Math.Min(_failures - 1, 4)));
+            || (_failures == 0 ? hasNews : waited >= Backoff.After(_failures, FirstBackoff, 16 * FirstBackoff));
     }
 
     public void Attempted(bool succeeded, DateTimeOffset now) =>

@@ -3,6 +3,7 @@ using Orchestrator.Contracts;
 using Orchestrator.Contracts.Time;
 using Orchestrator.Model.Outcomes;
 using Orchestrator.ServerCore;
+using Orchestrator.Store.Archive;
 
 namespace Orchestrator.ControlPlane.Telemetry;
 
@@ -127,12 +128,12 @@ sealed class IncidentStore(ControlPlaneOptions options, TimeProvider clock)
         {
             try
             {
-                SqliteFile.Use(Path, schema, operation);
+                TelemetryFile.Use(Path, schema, operation);
                 return true;
             }
             catch (InvalidDataException damaged)
             {
-                SqliteFile.Delete(Path);
+                TelemetryFile.Delete(Path);
                 Losses++;
                 options.Outcomes.For(DependencyChecks.MetricsHistory, "a damaged file").Failed(damaged.Message);
                 return false;

@@ -6,6 +6,7 @@ using Orchestrator.Contracts.Time;
 using Orchestrator.ControlPlane.Metrics;
 using Orchestrator.Model.Outcomes;
 using Orchestrator.ServerCore;
+using Orchestrator.Store.Archive;
 
 namespace Orchestrator.ControlPlane.Telemetry;
 
@@ -166,7 +167,7 @@ sealed class MetricsStore(ControlPlaneOptions options, TimeProvider clock)
             if (!HasExpired(day) && HasRoom(margin: 1))
                 continue;
             lock (_lock)
-                SqliteFile.Delete(PathOf(day));
+                TelemetryFile.Delete(PathOf(day));
         }
     }
 
@@ -230,12 +231,12 @@ sealed class MetricsStore(ControlPlaneOptions options, TimeProvider clock)
         {
             try
             {
-                SqliteFile.Use(PathOf(day), schema, operation);
+                TelemetryFile.Use(PathOf(day), schema, operation);
                 return true;
             }
             catch (InvalidDataException damaged)
             {
-                SqliteFile.Delete(PathOf(day));
+                TelemetryFile.Delete(PathOf(day));
                 Losses++;
                 options.Outcomes.For(DependencyChecks.MetricsHistory, "a damaged file").Failed(damaged.Message);
                 return false;

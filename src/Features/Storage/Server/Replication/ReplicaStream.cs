@@ -1,6 +1,7 @@
 using Orchestrator.Contracts;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage.Operations;
+using Orchestrator.Model.Values;
 using Orchestrator.Reconcile.Volumes.Replication;
 
 namespace Orchestrator.Volumes.Replication;
@@ -47,7 +48,7 @@ sealed class ReplicaStream(VolumeCluster cluster, ReplicaGroup group, StandbySet
             {
                 _progress.Failed(failure.Reason(), failure is StandbyException);
                 await Task.Delay(_retry, cluster.Clock, token);
-                _retry = TimeSpan.FromTicks(Math.Min(_retry.Ticks * 2, LongestRetry.Ticks));
+                _retry = Backoff.Next(_retry, LongestRetry);
             }
         }
     }

@@ -1,17 +1,13 @@
 using Google.Protobuf;
 using Microsoft.Data.Sqlite;
 using Orchestrator.Contracts;
+using Orchestrator.Store.Archive;
 
 namespace Orchestrator.ControlPlane.Telemetry;
 
 /// <summary>A SQLite file that is open for one operation, so that it takes no memory between them and can be deleted.</summary>
-sealed class SqliteFile
+static class TelemetryFile
 {
-    readonly SqliteConnection _connection;
-    readonly Dictionary<string, SqliteCommand> _prepared = [];
-
-    SqliteFile(SqliteConnection connection) => _connection = connection;
-
     /// <summary>Runs an operation as one transaction.</summary>
     /// <param name="schema">For a write, which creates the file. Without it, a missing file skips the operation.</param>
     /// <exception cref="InvalidDataException">The file is damaged.</exception>
@@ -21,13 +17,10 @@ sealed class SqliteFile
         if (schema is null && !File.Exists(path))
             return;
         DurableFile.CreatePrivateDirectory(Path.GetDirectoryName(path) ?? "");
-        using SqliteConnection connection = new(
-            new SqliteConnectionStringBuilder { DataSource = path, Pooling = false }.ToString()
-        );
-        SqliteFile file = new(connection);
+        using SqliteFile file = new(path, busySeconds: 30);
         try
         {
-            connection.Open();
+            file.Open();
             file.Run($"PRAGMA cache_size = -256; PRAGMA temp_store = MEMORY; BEGIN; {schema}");
 
             // A crash or a full disk may have interrupted the first write.
@@ -43,11 +36,6 @@ sealed class SqliteFile
         {
             throw new IOException($"{Path.GetFileName(path)}: {failure.Message}", failure);
         }
-        finally
-        {
-            foreach (var command in file._prepared.Values)
-                command.Dispose();
-        }
     }
 
     public static void Delete(string path)
@@ -56,42 +44,12 @@ sealed class SqliteFile
         File.Delete(path);
     }
 
-    public void Run(string sql, params object[] values) => Prepare(sql, values).ExecuteNonQuery();
-
-    /// <summary>Each row is valid until the next.</summary>
-    public IEnumerable<SqliteDataReader> Rows(string sql, params object[] values)
-    {
-        using var reader = Prepare(sql, values).ExecuteReader();
-        while (reader.Read())
-            yield return reader;
-    }
-
     // Our statements are constant, so SQLITE_ERROR means that the schema is damaged. A damaged row has other types.
     static bool IsDamage(Exception failure) =>
-        failure
-            is SqliteException
-                {
-                    SqliteErrorCode: SQLitePCL.raw.SQLITE_CORRUPT
-                        or SQLitePCL.raw.SQLITE_NOTADB
-                        or SQLitePCL.raw.SQLITE_ERROR
-                        or SQLitePCL.raw.SQLITE_CONSTRAINT
-                }
+        SqliteFile.IsCorrupt(failure)
+        || failure
+            is SqliteException { SqliteErrorCode: SQLitePCL.raw.SQLITE_ERROR or SQLitePCL.raw.SQLITE_CONSTRAINT }
                 or InvalidProtocolBufferException
                 or OverflowException
                 or InvalidOperationException { Source: "Microsoft.Data.Sqlite" };
-
-    SqliteCommand Prepare(string sql, object[] values)
-    {
-        if (!_prepared.TryGetValue(sql, out var command))
-        {
-            _prepared[sql] = command = _connection.CreateCommand();
-            command.CommandText = sql;
-            for (var number = 1; number <= values.Length; number++)
-                command.Parameters.Add(new() { ParameterName = $"?{number}" });
-        }
-
-        foreach (var (index, value) in values.Index())
-            command.Parameters[index].Value = value;
-        return command;
-    }
 }
