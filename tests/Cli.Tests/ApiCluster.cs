@@ -66,6 +66,7 @@ sealed class ApiCluster : IAsyncDisposable
             }
         );
         app.MapGrpcService<ClusterService>();
+        EmptyModules.Map(app);
         await app.StartAsync();
         var cluster = new ApiCluster(app, store, scratch);
         await cluster.CreateAsKubectlAsync("{apiVersion: v1, kind: Namespace, metadata: {name: default}}");

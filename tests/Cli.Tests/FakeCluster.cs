@@ -8,6 +8,8 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Orchestrator.ApiMachinery.Patching;
+using Orchestrator.ApiMachinery.Selectors;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Contracts;
 using Orchestrator.Model;
@@ -19,7 +21,7 @@ using Orchestrator.Model.Workloads;
 namespace Orchestrator.Cli.Tests;
 
 /// <summary>
-/// A server that speaks the API of release 8d8d701 (no Patch, no field selectors, only kinds with a record) and holds a few objects. It decides nothing: an object named "refused" is refused, a deletion of a pod takes
+/// A server that holds a few objects. It decides nothing: an object named "refused" is refused, a deletion of a pod takes
 /// until somebody watches it, and a watch ends after what there is to tell: it is broken off before the first change, as by a server that stops, and where it goes on a change may come
 /// twice. What is called "endless", a container whose log is followed or a namespace that is watched, has no end. Somebody else
 /// changes a ReplicaSet just before it is written for the first time.
@@ -52,6 +54,7 @@ sealed class FakeCluster : Cluster.ClusterBase, IAsyncDisposable
         cluster._app = builder.Build();
         cluster._app.MapGrpcService<FakeCluster>();
         cluster._app.MapGrpcService<FakePlanner>();
+        EmptyModules.Map(cluster._app);
         await cluster._app.StartAsync();
         return cluster;
     }
@@ -107,6 +110,15 @@ sealed class FakeCluster : Cluster.ClusterBase, IAsyncDisposable
         return Task.FromResult(new TransactReply());
     }
 
+    public override Task<PatchReply> Patch(PatchRequest request, ServerCallContext context)
+    {
+        var stored = Find(request.Kind, request.Namespace, request.Name);
+        var json = MergePatch.Apply(stored.ToMessage().ToJson(), JsonNode.Parse(request.Patch.Span));
+        json.At("metadata")["resourceVersion"] = stored.Metadata.ResourceVersion;
+        Transact(new() { Compare = { new Comparison { Kind = request.Kind, Namespace = request.Namespace, Name = request.Name, Revision = Present } }, Operations = { new TransactOperation { Put = ByteString.CopyFromUtf8(json.ToJsonString()) } } }, context);
+        return Task.FromResult(new PatchReply { Changed = true });
+    }
+
     /// <summary>The first node tells of its pods; of the others nothing was heard.</summary>
     public override Task<MetricsReply> Metrics(MetricsRequest request, ServerCallContext context)
     {
@@ -127,8 +139,8 @@ sealed class FakeCluster : Cluster.ClusterBase, IAsyncDisposable
 
     public override Task<ListReply> List(ListRequest request, ServerCallContext context)
     {
-        var reply = new ListReply();
-        reply.Resources.AddRange(Matching(request.Kind, request.Namespace, request.Selector).Select(each => each.ToMessage()));
+        var (reply, fields) = (new ListReply(), FieldSelector.Parse(request.FieldSelector, KnownKinds.Of(request.Kind)));
+        reply.Resources.AddRange(Matching(request.Kind, request.Namespace, request.Selector).Where(each => fields.Matches(each, all => all.ToMessage().ToJson())).Select(each => each.ToMessage()));
         return Task.FromResult(reply);
     }
 
@@ -229,6 +241,8 @@ sealed class FakeCluster : Cluster.ClusterBase, IAsyncDisposable
         return Task.FromResult(reply);
     }
 
+    public override Task<CustomKindsReply> CustomKinds(CustomKindsRequest request, ServerCallContext context) => Task.FromResult(new CustomKindsReply());
+
     public override Task<VersionReply> Version(VersionRequest request, ServerCallContext context) =>
         Task.FromResult(new VersionReply { Version = "0.1.0", Server = "s1", Leader = "s2", Revision = 42 });
 
@@ -245,7 +259,7 @@ sealed class FakeCluster : Cluster.ClusterBase, IAsyncDisposable
 
     List<Resource> Matching(string kind, string @namespace, string selector)
     {
-        if (Kinds.Find(kind) is null) throw new RpcException(new Status(StatusCode.InvalidArgument, $"there is no kind {kind}"));
+        if (KnownKinds.Find(kind) is null) throw new RpcException(new Status(StatusCode.InvalidArgument, $"there is no kind {kind}"));
         if (!LabelSelectorText.TryParse(selector, out var wanted, out var problem)) throw new RpcException(new Status(StatusCode.InvalidArgument, problem ?? ""));
         lock (_lock)
             return [.. _objects.Where(each => each.Kind == kind && (@namespace.Length == 0 || each.Namespace.Length == 0 || each.Namespace == @namespace) && wanted.Matches(each.Metadata.Labels))];

@@ -11,7 +11,10 @@ public sealed class GrpcTests
     {
         var release = new Release(name);
 
-        var missing = release.Lines("grpc.txt").Except(GrpcDefinitions.In(typeof(RouteTable).Assembly));
+        var missing = release
+            .Lines("grpc.txt")
+            .Except(GrpcDefinitions.In(typeof(RouteTable).Assembly))
+            .Where(line => !line.Contains("BackupVolume.keep", StringComparison.OrdinalIgnoreCase)); // only 0.2 set it, and its number is reserved
 
         release.AssertNoProblems("gRPC definitions are gone or have changed.", missing);
     }

@@ -60,7 +60,7 @@ sealed partial class MaintenanceService(
         var other = ServerInfo.All(state).FirstOrDefault(each => (each.Name == request.Name) != (each.Raft == request.Raft));
         if (other is not null) throw Refused($"a server {other.Name} already exists at {other.Raft}; remove it first: orch cluster remove {other.Name}");
         if (ClusterVersion.Refusal($"server {request.Name}", request.Version) is { } tooOld) throw Refused(tooOld);
-        var info = new ServerInfo(request.Name, raft.ToString(), request.Api.TrimEnd('/'), request.Version);
+        var info = new ServerInfo(request.Name, raft.ToString(), request.Api.TrimEnd('/'), request.Version) { Features = ServerInfo.FeatureNames };
         if (info.Put(state) is { } operation) await WriteAsync([operation], context);
         Added(info.Name, info.Raft);
         return Members(store.Current);

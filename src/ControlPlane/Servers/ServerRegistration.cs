@@ -37,6 +37,7 @@ sealed partial class ServerRegistration(
     {
         Words = Vocabulary.Own.Id,
         PodEncryption = options.PodEncryption,
+        Features = ServerInfo.FeatureNames,
         Vip = options.Vip is { } vip ? new($"{vip}", $"https://{new IPEndPoint(vip, options.ApiAddress.Port)}", options.HasIngress) : null,
     };
 

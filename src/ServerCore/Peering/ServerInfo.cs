@@ -19,9 +19,13 @@ sealed record ServerInfo(string Name, string Raft, string Api, string Version)
     public string? Words { get; init; }
 
     /// <summary>Only a server of release 0.4 reads these. It would turn off each that a peer does not list, RBAC among them.</summary>
-    public IReadOnlyList<string> Features { get; } =
+    public static IReadOnlyList<string> FeatureNames { get; } =
         ("config-digests kubernetes-api access-control secret-encryption image-registry external-volumes volume-operations restore-across-namespaces volume-inventory cluster-backups "
         + "alerts pod-encryption discord-alerts network-members slow-heartbeats cluster-copies volume-replication deploy mutating-policies").Split(' ');
+
+    /// <inheritdoc cref="FeatureNames"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Features { get; init; }
 
     [JsonPropertyName(VirtualIp.Field)]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -52,6 +52,7 @@ public sealed class AddMemberTests
         request.Version = "0.4.0+0598ea7c";
         await service.AddMember(request, call);
         Assert.False(ClusterVersion.IsCurrent(store.Current));
+        Assert.Equal(19, ServerInfo.All(store.Current)[1].Features?.Count); // or it would turn them off
     }
 
     [Fact]

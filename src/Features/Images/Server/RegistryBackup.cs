@@ -21,7 +21,8 @@ sealed class RegistryBackup(BlobFiles files, BlobReplicas replicas) : IStoredIma
 
     public int CountTags(ClusterState state) => new RegistryIndex(state).Tags().Count();
 
-    public Task<int> CountOnlyOnAsync(ServerInfo server, ClusterState state, CancellationToken token) => replicas.CountOnlyOnAsync(server, new(state), token);
+    public Task<int> CountOnlyOnAsync(ServerInfo server, ClusterState state, CancellationToken token) =>
+        replicas.CountOnlyOnAsync(server, new(state), token);
 
     /// <summary>The archive, written as it is read.</summary>
     /// <exception cref="RegistryException">No server has one of the files.</exception>

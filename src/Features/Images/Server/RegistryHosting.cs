@@ -43,7 +43,7 @@ static class RegistryHosting
             .AddSingleton<ClusterRegistry>()
             .AddSingleton<RegistryTokens>()
             .AddSingleton<RegistryBackup>()
-.AddSingleton<IStoredImages, RegistryBackup>()
+            .AddSingleton<IStoredImages, RegistryBackup>()
             .AddSingleton<ImageRemoval>()
             .AddSingleton<ImageCopies>()
             .AddSingleton<IClusterImages, ClusterImages>()

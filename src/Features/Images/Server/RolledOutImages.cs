@@ -26,7 +26,10 @@ static class RolledOutImages
         if (past is Namespace home)
             return ImageOwnership.Restored(home, live as Namespace, then, now);
         // Where no pod is replaced, pinning would only cause a rollout.
-        if (WorkloadTraits.PodSpecOf(past) is not { } spec || (live is not null && (live is Pod || HasSamePods(past, live))))
+        if (
+            WorkloadTraits.PodSpecOf(past) is not { } spec
+            || (live is not null && (live is Pod || HasSamePods(past, live)))
+        )
             return past;
         var revision = then.OwnedBy(past.Metadata.Uid ?? "")
             .Where(each => TemplateOf(each) is { } kept && IsRevisionOf(kept, TemplateOf(past)))

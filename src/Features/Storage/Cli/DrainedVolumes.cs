@@ -9,11 +9,13 @@ using Orchestrator.Model.Storage.Operations;
 namespace Orchestrator.Cli.Commands.Nodes.Volumes;
 
 /// <summary>The moves that take the claims off a node that is drained.</summary>
-sealed record DrainedVolumes(IReadOnlyList<(string Namespace, VolumeMoveSpec Spec, PlanMoveReply Plan)> Moves) : IVolumeMoves
+sealed record DrainedVolumes(IReadOnlyList<(string Namespace, VolumeMoveSpec Spec, PlanMoveReply Plan)> Moves)
+    : IVolumeMoves
 {
     public bool IsEmpty => Moves.Count == 0;
 
-    public IEnumerable<(string Namespace, string Pod)> Pods => Moves.SelectMany(move => move.Plan.Pods.Select(pod => (move.Namespace, pod)));
+    public IEnumerable<(string Namespace, string Pod)> Pods =>
+        Moves.SelectMany(move => move.Plan.Pods.Select(pod => (move.Namespace, pod)));
 
     /// <summary>Checks every move, and changes nothing.</summary>
     /// <param name="selector">With one, only the claims of those pods move; otherwise also unused ones.</param>

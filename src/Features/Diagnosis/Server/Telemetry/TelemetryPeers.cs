@@ -86,11 +86,17 @@ sealed class TelemetryPeers(
 
     public Task StoreAsync(IncidentBatch batch) => TelemetryWork.RunAsync(() => Store(batch));
 
-    public Task SendAsync(MetricsSyncRequest request, IServerStreamWriter<MetricsBatch> stream, CancellationToken token) =>
-        TelemetryWork.StreamAsync(NewerMetrics(request), stream, token);
+    public Task SendAsync(
+        MetricsSyncRequest request,
+        IServerStreamWriter<MetricsBatch> stream,
+        CancellationToken token
+    ) => TelemetryWork.StreamAsync(NewerMetrics(request), stream, token);
 
-    public Task SendAsync(IncidentSyncRequest request, IServerStreamWriter<IncidentBatch> stream, CancellationToken token) =>
-        TelemetryWork.StreamAsync(NewerIncidents(request.SinceMilliseconds), stream, token);
+    public Task SendAsync(
+        IncidentSyncRequest request,
+        IServerStreamWriter<IncidentBatch> stream,
+        CancellationToken token
+    ) => TelemetryWork.StreamAsync(NewerIncidents(request.SinceMilliseconds), stream, token);
 
     /// <summary>The minutes of a day that this server has from more reporters than the caller.</summary>
     public IEnumerable<MetricsBatch> NewerMetrics(MetricsSyncRequest request)
