@@ -29,7 +29,7 @@ public sealed class GrowthTests(Xunit.Abstractions.ITestOutputHelper output) : I
     [
         .. Regex
             .Matches(
-                File.ReadAllText(RepoRoot.Below("src", "Compose", "Loading", "Schema.cs")),
+                File.ReadAllText(RepoRoot.Below("src", "Features", "Compose", "Logic", "Loading", "Schema.cs")),
                 "\\(\\s*\"([a-z0-9_ ]+)\","
             )
             .SelectMany(match => match.Groups[1].Value.Split(' '))

@@ -3,7 +3,7 @@
 import { generateKeyPairSync } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:https";
-import Provider from "../../../dashboard/node_modules/oidc-provider/lib/index.js";
+import Provider from "../../../src/Features/Dashboard/Web/node_modules/oidc-provider/lib/index.js";
 
 const pem = readFileSync(process.argv[2]);
 const server = createServer({ cert: pem, key: pem }).listen(0, "127.0.0.1", () => {

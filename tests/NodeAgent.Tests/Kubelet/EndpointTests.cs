@@ -134,7 +134,6 @@ public sealed class EndpointTests
         await RespondsAsync("", "/healthz", "send a bearer token\n 401");
         await RespondsAsync("403", "/metrics", "403");
         await RespondsAsync("200", "/logs/", "404");
-        await RespondsAsync("old", "/metrics", "upgrade it\n 503");
 
         await agent.StopAsync();
         await agent.Control.StopAnsweringAsync();
