@@ -11,12 +11,7 @@ public sealed class CoreAloneTests
         await using var cluster = await TestCluster.StartAsync(hosts: 1);
         var host = cluster.Hosts[0];
         await host.StopAsync(RunningProgram.Interrupt);
-        host.Orchd = $"{cluster.Lan.Directory}/core.sh";
-        await File.WriteAllTextAsync(
-            host.Orchd,
-            $"#!/bin/sh\nORCH_TEST_WITHOUT_MODULES=1 exec {Programs.Orchd} \"$@\"\n"
-        );
-        await Shell.RunAsync("chmod", "+x", host.Orchd);
+        host.Variables = ["ORCH_TEST_WITHOUT_MODULES=1"];
         cluster.Start(host);
 
         await cluster.HoldsAsync(
@@ -24,7 +19,7 @@ public sealed class CoreAloneTests
             "the apply"
         );
 
-        await cluster.HoldsAsync(async () => await cluster.StatusOfPageAsync(host, "web") == "200", "the site");
+        await cluster.HoldsAsync(async () => await cluster.StatusOfPageAsync(host, "web.example") == "200", "the site");
         foreach (var command in (string[])["image ls", "volume list", "alert ls"])
             Assert.Contains(
                 "too old for this command",
