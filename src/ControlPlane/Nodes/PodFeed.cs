@@ -48,7 +48,7 @@ sealed class PodFeed(ClusterStore store, PodTokens tokens, string node, ChannelW
 
     public void Dispose() => _telling.Dispose();
 
-    async Task<(long Revision, HashSet<ResourceKey> References, GatedVolumes Gated)> TellAsync(CancellationToken token)
+    async Task<(long Revision, HashSet<ResourceKey> References, ClaimVerdicts Gated)> TellAsync(CancellationToken token)
     {
         await _telling.WaitAsync(token);
         try
@@ -60,10 +60,10 @@ sealed class PodFeed(ClusterStore store, PodTokens tokens, string node, ChannelW
             references.UnionWith(placed.Select(pod => RuntimeClass.KeyOf(pod.Spec)).OfType<ResourceKey>());
             references.UnionWith(StorageFeed.References(state, node, placed));
 
-            GatedVolumes gated = new(node);
+            ClaimVerdicts gated = new(node) { MarksVolumes = !KnowsIsolation };
 
             // First, so that no pod begins without what it refers to.
-            var contents = ContentsOf(references.Select(key => gated.Find(state, key)).Concat(tokens.Storage.Tokens(state, placed)));
+            var contents = ContentsOf(gated.Contents(state, references).Concat(tokens.Storage.Tokens(state, placed)));
             if (!contents.Equals(_contents)) await outgoing.WriteAsync(new ServerMessage { Contents = contents }, token);
             _contents = contents;
             if (_pods.Next(state.Revision, tokens.AddTo(state, ServerModules.All.Aggregate(placed, (pods, module) => module.Guard(state, pods, references)))) is { } pods)

@@ -41,7 +41,7 @@ sealed partial class VolumeGuard(string directory, VolumeStore volumes, ContentS
             await volumes.CreateSizedAsync(claimed);
     }
 
-    /// <summary>Enforces <see cref="ClaimGate"/>, whose decision the servers send with each volume.</summary>
+    /// <summary>Enforces <see cref="ClaimGate"/>, whose decision the servers send with each claim.</summary>
     /// <exception cref="MissingContentException">The pod has to wait.</exception>
     public void RequireGateOpen(Pod pod)
     {
@@ -50,6 +50,8 @@ sealed partial class VolumeGuard(string directory, VolumeStore volumes, ContentS
             var volume = contents.Find(new(PersistentVolume.KindName, "", claim.Spec.VolumeName ?? ""));
             if (VolumeHold.HolderOf(volume as PersistentVolume) is { } holder)
                 throw new MissingContentException($"volume {claim.Spec.VolumeName} is held by {holder}");
+            if (ClaimVerdict.Find(contents.Find, claim.Key) is { } verdict)
+                throw new MissingContentException($"claim {claim.Name} {verdict.Reason}");
             if (!contents.IsCurrent && (volume as PersistentVolume)?.IsReplicated() == true)
                 throw new MissingContentException(
                     $"the standby of claim {claim.Name} may have been promoted; the pod starts when a server responds"

@@ -1,4 +1,5 @@
 using Orchestrator.ControlPlane.Scheduling;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
@@ -72,16 +73,23 @@ public sealed class ClaimGateTests : DataScenario
             Cluster.State.Find<PersistentVolume>(PersistentVolume.KindName, "", "nfs")!
         );
         Cluster.Remove(old.Key);
-        GatedVolumes gated = new("n3");
+        ClaimVerdicts gated = new("n3");
+        ResourceKey[] keys = [volume.Key, volume.Spec.ClaimRef!.Key]; // it is bound
+        var told = gated.Contents(Cluster.State, keys).ToDictionary(each => each.Key);
+        var toldToPrevious = new ClaimVerdicts("n3") { MarksVolumes = true }.Contents(Cluster.State, keys);
 
         Assert.EndsWith(
             "pod old may still write to it on node n2",
-            VolumeHold.HolderOf(gated.Find(Cluster.State, volume.Key) as PersistentVolume)
+            ClaimVerdict.Find(told.GetValueOrDefault, keys[1])?.Reason
+        );
+        Assert.EndsWith(
+            "pod old may still write to it on node n2",
+            VolumeHold.HolderOf(toldToPrevious.OfType<PersistentVolume>().Single())
         );
 
         var gone = Try(new Delete(old.Key, GraceSeconds: 0));
         Assert.Contains(gone.Changes, gated.DependsOn);
-        Assert.Same(volume, gated.Find(gone.Next, volume.Key));
+        Assert.Equal(keys, gated.Contents(gone.Next, keys).Select(each => each.Key));
     }
 
     Transition Try(params IReadOnlyList<Operation> operations) =>

@@ -69,15 +69,12 @@ sealed class DataNode
 
     public void Tell(ClusterState state)
     {
-        GatedVolumes gated = new(Name);
         List<Resource> contents =
         [
-            .. state
-                .PodsOn(Name)
-                .SelectMany(pod => pod.Contents(state))
-                .Distinct()
-                .Select(key => gated.Find(state, key))
-                .OfType<Resource>(),
+            .. new ClaimVerdicts(Name).Contents(
+                state,
+                state.PodsOn(Name).SelectMany(pod => pod.Contents(state)).Distinct()
+            ),
         ];
         if (!contents.SequenceEqual(_told, ReferenceEqualityComparer.Instance))
             _contents.Set([.. (_told = contents).Select(WithoutImage)]);
