@@ -136,7 +136,7 @@ orch apply -f manifests/hello.yaml
 orch rollout status deployment/hello --timeout 60
 orch get nodes -o wide
 orch get pods -o wide
-[ "$(orch get pods -o wide --no-headers | awk '{print $NF}' | sort -u | wc -l)" = 3 ] || fail "the pods are not on three nodes"
+[ "$(orch get pods --no-headers -o custom-columns=NODE:.spec.nodeName | sort -u | wc -l)" = 3 ] || fail "the pods are not on three nodes"
 
 say "Asking for the page through the ingress of host 1"
 wait_for 10 "the page through the ingress" page 1

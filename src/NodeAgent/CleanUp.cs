@@ -1,4 +1,5 @@
 using System.Globalization;
+using Orchestrator.Contracts.Native;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Networking;

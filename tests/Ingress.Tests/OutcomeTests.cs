@@ -127,6 +127,7 @@ public sealed class OutcomeTests
         var outcome = await OutcomeAsync(Checks.Handshakes);
         Assert.Equal(cause is "" ? 0 : 1, outcome.Failures);
         Assert.Contains(cause, outcome.Message);
+        Assert.Equal(cause.Contains("expired"), outcome.Detail is { ExpiredSecret.Length: > 0 });
     }
 
     [Theory]

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
 using Orchestrator.ApiMachinery.Registry;
+using Orchestrator.ApiMachinery.Tables;
 using Orchestrator.Manifests;
 using Orchestrator.Manifests.Merging;
 using Orchestrator.Model.Autoscaling;
@@ -151,7 +152,7 @@ sealed partial class Story
     string Shown(string word)
     {
         var kind = BuiltInResources.Registry.FindByWord(word)!; // a story names kinds that there are
-        var columns = Table.Of(kind.StorageName).Where(column => !column.Wide || column.Name == "NODE").ToList();
+        var columns = Table.Of(kind).Where(column => !column.Wide || column.Name == "NODE").ToList();
         List<IReadOnlyList<string>> rows = [[.. columns.Select(column => column.Name)]];
         var oldestFirst = _cluster.State.All<Resource>(kind.StorageName).OrderBy(each => each.Metadata.CreationTimestamp).ThenBy(each => each.Key);
         rows.AddRange(oldestFirst.Select(each => (IReadOnlyList<string>)[.. columns.Select(column => Plain(column.Cell(each, _cluster.Now)))]).ToList().OrderBy(row => row[0], StringComparer.Ordinal));

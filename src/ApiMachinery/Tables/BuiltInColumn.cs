@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace Orchestrator.ApiMachinery.Tables;
 
-/// <summary>A column of upstream's table of a built-in kind. Those of <c>orch get</c> are in Model.</summary>
+/// <summary>A column of upstream's table of a built-in kind.</summary>
 /// <param name="Cell">Reads the object in its storage version.</param>
 /// <param name="Type">As upstream declares it, which is not always the type of the cells.</param>
 public sealed record BuiltInColumn(string Name, Func<TableSource, JsonNode?> Cell, string Type = "string")

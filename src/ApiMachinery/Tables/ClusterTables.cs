@@ -80,7 +80,7 @@ static class ClusterTables
                 row.Entries("metadata.labels").Select(Role).Distinct().Order(StringComparer.Ordinal).Joined().Or(None)
             ),
             Age,
-            Text("Version", "status.nodeInfo.kubeletVersion"),
+            new("Version", row => row["status.nodeInfo.kubeletVersion"].Or(row["status.nodeInfo.agentVersion"])),
             .. Wide(
                 Address("Internal"),
                 Address("External"),

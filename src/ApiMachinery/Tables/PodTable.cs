@@ -89,7 +89,8 @@ public static class PodTable
             : $"{count}";
     }
 
-    static string Status(Pod pod)
+    /// <summary>One word: why it waits or how it ended, or else its phase.</summary>
+    public static string Status(Pod pod)
     {
         if (pod.IsBeingDeleted() && pod.Status.Reason == "NodeLost")
             return "Unknown";

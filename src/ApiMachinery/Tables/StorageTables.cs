@@ -93,7 +93,11 @@ static class StorageTables
             Phase,
             Text("Volume", "spec.volumeName"),
             new("Capacity", row => row.Has("spec.volumeName") ? row["status.capacity.storage"].Or("0") : ""),
-            new("Access Modes", row => row.Has("spec.volumeName") ? Modes(row.At("status")) : ""),
+            new("Access Modes", row =>
+                row.Has("spec.volumeName")
+                    ? Modes(row.At(row.Has("status.accessModes") || row["status.phase"] != "Bound" ? "status" : "spec"))
+                    : ""
+            ),
             .. Classes,
             Age,
             Mode,

@@ -6,11 +6,10 @@ using Orchestrator.ApiMachinery.Tables;
 using Orchestrator.ApiServer.Documents;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
-using Orchestrator.Model.Tables;
 
 namespace Orchestrator.ApiServer.Rest;
 
-/// <summary>The table of a kind: its CRD's columns, upstream's, or else those of <c>orch get</c>.</summary>
+/// <summary>The table of a kind: its CRD's columns, upstream's, or else ours.</summary>
 sealed class TableView(ObjectCodec codec)
 {
     readonly IReadOnlyList<PrinterColumn>? _custom = codec.Served.Custom is { } custom
@@ -20,7 +19,7 @@ sealed class TableView(ObjectCodec codec)
         ? BuiltInColumn.Of(codec.Served.Kind)
         : null;
 
-    IReadOnlyList<Column> Own => field ??= Table.Of(codec.Served.StorageName);
+    IReadOnlyList<Column> Own => field ??= Table.Of(codec.Served);
 
     public JsonArray Definitions() =>
         new([

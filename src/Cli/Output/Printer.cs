@@ -1,11 +1,10 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Orchestrator.ApiMachinery.CustomResources;
 using Orchestrator.ApiMachinery.Registry;
+using Orchestrator.ApiMachinery.Tables;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Manifests.Text;
 using Orchestrator.Model.Meta;
-using Orchestrator.Model.Tables;
 
 namespace Orchestrator.Cli.Output;
 
@@ -87,7 +86,7 @@ sealed class Printer(Format format, bool showNamespace, bool heads, TimeProvider
 
     string Table(ResourceDefinition kind, IReadOnlyList<Resource> resources, bool wide, bool withKind)
     {
-        var columns = ColumnsOf(kind).Where(column => wide || !column.Wide).ToList();
+        var columns = ApiMachinery.Tables.Table.Of(kind).Where(column => wide || !column.Wide).ToList();
         var named = showNamespace && kind.Namespaced;
         List<string> titles = [.. named ? ["NAMESPACE"] : Array.Empty<string>(), .. columns.Select(column => column.Name), .. ShowLabels ? ["LABELS"] : Array.Empty<string>()];
         var now = clock.GetUtcNow();
@@ -97,10 +96,6 @@ sealed class Printer(Format format, bool showNamespace, bool heads, TimeProvider
 
         string Cell(Column column, Resource resource) => withKind && column.Name == "NAME" ? $"{kind.Singular}/{resource.Name}" : column.Cell(resource, now);
     }
-
-    public static IEnumerable<Column> ColumnsOf(ResourceDefinition kind) => kind.Custom is { } version
-        ? PrinterColumn.Of(version).Select(column => new Column(column.Name.ToUpperInvariant(), (resource, now) => $"{column.Cell(SourceForm.JsonOf(resource), now)}", Wide: column.Priority > 0))
-        : Model.Tables.Table.Of(kind.StorageName);
 
     static string Labels(Resource resource) =>
         resource.Metadata.Labels.Count == 0 ? "<none>" : string.Join(',', resource.Metadata.Labels.OrderBy(each => each.Key, StringComparer.Ordinal).Select(each => $"{each.Key}={each.Value}"));

@@ -28,6 +28,9 @@ public sealed class OutcomeCounter
     /// <summary>Its log has dropped it. Whoever keeps a counter must then ask for a new one.</summary>
     public bool IsDropped { get; internal set; }
 
+    /// <summary>Of the last result. It is not changed afterwards.</summary>
+    public OutcomeDetail? Detail { get; set; }
+
     public bool HasSucceeded => _lastSuccess is not null;
 
     public long ConsecutiveFailures => _consecutive;
@@ -88,6 +91,7 @@ public sealed class OutcomeCounter
                 FailingSeconds = _consecutive == 0 ? 0 : Seconds(_firstFailure, _lastFailure ?? now),
                 Message = _message,
                 Reason = _reason,
+                Detail = Detail,
                 Used = _used,
                 Limit = _limit,
                 TotalSuccesses = _successes,

@@ -33,6 +33,8 @@ public static class OutcomeMessages
             SinceFailure = message.HasSecondsSinceFailure ? TimeSpan.FromSeconds(message.SecondsSinceFailure) : null,
             Message = message.Message,
             Reason = message.Reason,
+            Listeners = message.Detail?.Listeners,
+            ExpiredSecret = message.Detail?.ExpiredSecret ?? "",
             Used = message.Used,
             Limit = message.Limit,
         };

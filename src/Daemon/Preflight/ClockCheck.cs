@@ -1,11 +1,11 @@
 using System.Net;
-using System.Runtime.InteropServices;
+using Orchestrator.Contracts.Native;
 using Orchestrator.NodeHost.Hosting;
 
 namespace Orchestrator.Daemon.Preflight;
 
 /// <summary>Tests the clock, which certificates and tokens depend on, and whether the servers can be reached.</summary>
-static partial class ClockCheck
+static class ClockCheck
 {
     const string Area = "clock";
     const string Remedy = "turn on NTP with `timedatectl set-ntp true`";
@@ -19,7 +19,7 @@ static partial class ClockCheck
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     public static CheckResult Synchronization() =>
-        Adjtimex(new byte[512]) is NotSynchronized or < 0 // a zeroed struct timex only reads
+        Libc.Adjtimex(new byte[512]) is NotSynchronized or < 0 // a zeroed struct timex only reads
             ? CheckResult.Warn(Area, $"the kernel does not report a synchronized clock; {Remedy}")
             : CheckResult.Ok(Area, "the clock is synchronized");
 
@@ -59,7 +59,4 @@ static partial class ClockCheck
             ),
             _ => CheckResult.Ok(Area, $"within {MaxSkew.TotalSeconds} s of {address}"),
         };
-
-    [LibraryImport("libc", EntryPoint = "adjtimex")]
-    private static partial int Adjtimex([In, Out] byte[] timex);
 }

@@ -45,7 +45,12 @@ sealed class HandshakeOutcomes(
             if (entry is null && arrival is null or { Site.IsDefault: true })
                 removed.NoCertificate(HostNames.Shown(name));
             else if (entry is not null && Explain(name, entry, failure.Value) is { } fault)
-                CounterOf(entry).Failed(fault.Message, fault.Reason);
+            {
+                var counter = CounterOf(entry);
+                counter.Detail =
+                    sites.For(name) is { } site && HasExpired(site) ? new() { ExpiredSecret = site.Id } : null;
+                counter.Failed(fault.Message, fault.Reason);
+            }
         };
 
     /// <summary>Goes after it, so that requests do not pay for an execution context.</summary>
@@ -74,6 +79,8 @@ sealed class HandshakeOutcomes(
     OutcomeCounter CounterOf(RouteEntry entry) =>
         options.Outcomes.For(Checks.Handshakes, entry.Route.Host, entry.Subject);
 
+    bool HasExpired(Site site) => site.Certificate.TargetCertificate.NotAfter < clock.GetUtcNow();
+
     TestFailure? Explain(string name, RouteEntry entry, Exception? failure)
     {
         if (sites.For(name) is not { } site)
@@ -81,7 +88,7 @@ sealed class HandshakeOutcomes(
         var (certificate, now) = (site.Certificate.TargetCertificate, clock.GetUtcNow());
         var alert = failure?.GetBaseException().Message ?? "";
         var defect =
-            certificate.NotAfter < now ? $"expired at {certificate.NotAfter.ToUniversalTime():u}"
+            HasExpired(site) ? $"expired at {certificate.NotAfter.ToUniversalTime():u}"
             : certificate.NotBefore > now ? $"is not valid before {certificate.NotBefore.ToUniversalTime():u}"
             : !site.IsFor(name) && !entry.Route.Host.StartsWith('*') ? "does not match this host name"
             : alert.Contains("alert unknown ca", StringComparison.Ordinal)

@@ -21,7 +21,7 @@ public sealed record Outcome(string Reporter, string Check)
     /// <summary>In the last minute.</summary>
     public long Failures { get; init; }
 
-    /// <summary>Since the reporter began to count; 0 from earlier releases.</summary>
+    /// <summary>Since the reporter began to count.</summary>
     public long TotalSuccesses { get; init; }
 
     /// <inheritdoc cref="TotalSuccesses"/>
@@ -44,6 +44,12 @@ public sealed record Outcome(string Reporter, string Check)
 
     /// <summary>The class of the last error, for code to act on.</summary>
     public string Reason { get; init; } = "";
+
+    /// <summary>Of <see cref="Checks.Listeners"/>; null if they are unknown or too many.</summary>
+    public IReadOnlyList<string>? Listeners { get; init; }
+
+    /// <summary>Of <see cref="Checks.Handshakes"/>: NAMESPACE/NAME.</summary>
+    public string ExpiredSecret { get; init; } = "";
 
     /// <summary>For what runs out. What expires uses seconds of its lifetime.</summary>
     public long Used { get; init; }

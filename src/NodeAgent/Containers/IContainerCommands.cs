@@ -1,4 +1,4 @@
-using Orchestrator.NodeAgent.Syscalls;
+using Orchestrator.Contracts.Native;
 
 namespace Orchestrator.NodeAgent.Containers;
 

@@ -1,9 +1,9 @@
+using Orchestrator.Contracts.Native;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Policies;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.Workloads;
 using Orchestrator.NodeAgent.Contents;
-using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Containers;
 

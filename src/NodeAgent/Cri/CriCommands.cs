@@ -1,12 +1,12 @@
 using System.Text;
 using Google.Protobuf;
 using Grpc.Core;
+using Orchestrator.Contracts.Native;
 using Orchestrator.Model.Pods;
 using Orchestrator.NodeAgent.Cri.Protocol;
 using Orchestrator.NodeAgent.Networking;
 using Orchestrator.NodeAgent.Plugins;
 using Orchestrator.NodeAgent.Runtimes;
-using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Cri;
 

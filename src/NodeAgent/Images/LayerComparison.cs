@@ -1,4 +1,5 @@
 using System.IO.Enumeration;
+using Orchestrator.Contracts.Native;
 using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.Oci.Archives;
 

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Orchestrator.Contracts.Native;
 using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Images;

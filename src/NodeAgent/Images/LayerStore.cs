@@ -1,5 +1,6 @@
 using System.Runtime.ExceptionServices;
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Native;
 using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.Oci;
 using Orchestrator.Oci.Archives;

@@ -1,4 +1,5 @@
 using Microsoft.Win32.SafeHandles;
+using Orchestrator.Contracts.Native;
 using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.Oci;

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
+using Orchestrator.Contracts.Native;
 using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Metrics;
-using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.Reconcile.Nodes;
 
 namespace Orchestrator.NodeAgent.Kubelet;

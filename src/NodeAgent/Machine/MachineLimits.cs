@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
+using Orchestrator.Contracts.Native;
 using Orchestrator.Contracts.Outcomes;
 using Orchestrator.Model.Outcomes;
 using Orchestrator.NodeAgent.Syscalls;

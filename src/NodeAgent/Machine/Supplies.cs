@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
+using Orchestrator.Contracts.Native;
 using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.Reconcile.Nodes;
 

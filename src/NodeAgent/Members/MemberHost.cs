@@ -3,10 +3,10 @@ using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Native;
 using Orchestrator.Contracts.Outcomes;
 using Orchestrator.NodeAgent.Networking;
 using Orchestrator.NodeAgent.Networking.Netlink;
-using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Members;
 

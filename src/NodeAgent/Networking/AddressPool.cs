@@ -1,6 +1,7 @@
 using System.Net;
 using System.Runtime.InteropServices;
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Native;
 using Orchestrator.Model.Pods;
 using Orchestrator.NodeAgent.Supervision;
 using Orchestrator.NodeAgent.Syscalls;

@@ -1,3 +1,4 @@
+using Orchestrator.Contracts.Native;
 using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Syscalls;
 

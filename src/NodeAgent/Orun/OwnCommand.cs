@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using Google.Protobuf;
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Native;
 using Orchestrator.NodeAgent.Runtimes;
-using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Orun;
 
@@ -23,7 +23,7 @@ abstract class OwnCommand(Process runtime) : RunningCommand
     {
         // The runtime passes it on. One that ended meanwhile is not there to take it, which is as well.
         if (!runtime.HasExited)
-            _ = Libc.Kill(runtime.Id, Libc.SignalTerminate);
+            _ = Libc.Kill(runtime.Id, Libc.SigTerm);
     }
 
     public override void Dispose() => runtime.Dispose();

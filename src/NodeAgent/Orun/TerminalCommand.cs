@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using Google.Protobuf;
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Native;
 using Orchestrator.NodeAgent.Containers;
-using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Orun;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Orchestrator.NodeAgent.Syscalls;
+using Orchestrator.Contracts.Native;
 
 namespace Orchestrator.NodeAgent.Pressure;
 

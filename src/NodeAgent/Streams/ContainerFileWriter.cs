@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Native;
 using Orchestrator.NodeAgent.Images;
 using Orchestrator.NodeAgent.Syscalls;
 

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
+using Orchestrator.Contracts.Native;
 
 namespace Orchestrator.NodeAgent.Syscalls;
 

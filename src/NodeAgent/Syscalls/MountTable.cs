@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.Win32.SafeHandles;
+using Orchestrator.Contracts.Native;
 
 namespace Orchestrator.NodeAgent.Syscalls;
 

@@ -1,3 +1,5 @@
+using Orchestrator.Contracts.Native;
+
 namespace Orchestrator.NodeAgent.Syscalls;
 
 /// <summary>Finds code that a process still runs although an update has replaced its file. Source: proc_pid_maps(5).</summary>

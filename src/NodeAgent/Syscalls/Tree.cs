@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
+using Orchestrator.Contracts.Native;
 
 namespace Orchestrator.NodeAgent.Syscalls;
 

@@ -5,6 +5,7 @@ using System.Text;
 using Google.Protobuf;
 using Microsoft.Win32.SafeHandles;
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Native;
 
 namespace Orchestrator.NodeAgent.Syscalls;
 

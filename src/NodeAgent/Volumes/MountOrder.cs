@@ -1,3 +1,4 @@
+using Orchestrator.Contracts.Native;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Syscalls;
 

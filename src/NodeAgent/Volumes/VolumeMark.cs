@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Orchestrator.Contracts.Native;
 using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Volumes;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using Microsoft.Extensions.Logging;
+using Orchestrator.Contracts.Native;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Workloads;

@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
+using Orchestrator.Contracts.Native;
 
 namespace Orchestrator.NodeHost.Edge;
 
@@ -109,7 +110,7 @@ static class ControlSocket
     }
 
     static SafeFileHandle Open(string directory) =>
-        Libc.Own(Libc.Open(directory, Libc.OPath | Libc.OCloexec), $"open {directory}");
+        Libc.Own(Libc.Open(directory, Libc.OPath | Libc.OCloexec, 0), $"open {directory}");
 
     // A socket's address has at most 107 bytes, and the data directory's path may be longer.
     static UnixDomainSocketEndPoint Address(SafeFileHandle directory, string name) =>

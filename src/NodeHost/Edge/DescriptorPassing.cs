@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
+using Orchestrator.Contracts.Native;
 
 namespace Orchestrator.NodeHost.Edge;
 
@@ -23,15 +24,15 @@ static class DescriptorPassing
         var bytes = (HeaderWords + descriptors.Count) * sizeof(int);
         int[] control = [bytes, 0, SolSocket, ScmRights, .. descriptors.Select(each => (int)each.DangerousGetHandle())];
         byte payload = 0;
-        var vector = stackalloc nint[] { (nint)(&payload), 1 };
+        Libc.IoVector vector = new() { Base = &payload, Length = 1 };
         fixed (int* words = control)
         {
             Libc.MessageHeader message = new()
             {
-                Vectors = vector,
+                Vectors = &vector,
                 VectorCount = 1,
                 Control = words,
-                ControlLength = descriptors.Count > 0 ? bytes : 0,
+                ControlLength = descriptors.Count > 0 ? (nuint)bytes : 0,
             };
             Libc.Check(Libc.Sendmsg(socket.SafeHandle, ref message, MsgNosignal), "sendmsg to orchd");
         }
@@ -45,15 +46,15 @@ static class DescriptorPassing
     {
         var control = new int[HeaderWords + MaxDescriptors];
         byte payload = 0;
-        var vector = stackalloc nint[] { (nint)(&payload), 1 };
+        Libc.IoVector vector = new() { Base = &payload, Length = 1 };
         fixed (int* words = control)
         {
             Libc.MessageHeader message = new()
             {
-                Vectors = vector,
+                Vectors = &vector,
                 VectorCount = 1,
                 Control = words,
-                ControlLength = control.Length * sizeof(int),
+                ControlLength = (nuint)control.Length * sizeof(int),
             };
             Libc.Check(Libc.Recvmsg(socket.SafeHandle, ref message, MsgCmsgCloexec), "recvmsg from the edge process");
             if (message.ControlLength == 0)

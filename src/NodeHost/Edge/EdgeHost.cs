@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Google.Protobuf;
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Native;
 using Orchestrator.Contracts.Outcomes;
 using Orchestrator.NodeAgent.Networking.Names;
 using Orchestrator.NodeAgent.Networking.Vip;

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
+using Orchestrator.Contracts.Native;
 using Orchestrator.NodeHost.Hosting;
 
 namespace Orchestrator.NodeHost.Edge;
@@ -141,14 +142,8 @@ static class EdgeProcesses
     // Device and inode: a path has several spellings, and means another directory in a container. Source: statx(2).
     static string IdOf(string directory)
     {
-        const int CurrentDirectory = -100,
-            WantInode = 0x100,
-            InodeAt = 32,
-            MajorAt = 136,
-            MinorAt = 140;
-        var status = new byte[256];
-        Libc.Check(Libc.Statx(CurrentDirectory, directory, 0, WantInode, status), $"statx {directory}");
-        return $"{BitConverter.ToUInt32(status, MajorAt)}:{BitConverter.ToUInt32(status, MinorAt)}:{BitConverter.ToUInt64(status, InodeAt)}";
+        Libc.Check(Libc.Statx(Libc.AtFdCwd, directory, 0, Libc.StatxBasicStats, out var status), $"statx {directory}");
+        return $"{status.DeviceMajor}:{status.DeviceMinor}:{status.Inode}";
     }
 
     static string Read(int process, string file)

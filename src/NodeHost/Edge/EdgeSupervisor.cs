@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Runtime.InteropServices;
 using Google.Protobuf;
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Native;
 using Orchestrator.Contracts.Outcomes;
 using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.NodeHost.Hosting;

@@ -1,5 +1,6 @@
 using System.Text;
 using Microsoft.Win32.SafeHandles;
+using Orchestrator.Contracts.Native;
 using Serilog.Core;
 using Serilog.Events;
 using Serilog.Formatting;
@@ -85,6 +86,6 @@ sealed class LogPipe : ILogEventSink, IDisposable
         using StringWriter text = new();
         _formatter.Format(logEvent, text);
         var bytes = Encoding.UTF8.GetBytes(text.ToString());
-        return Libc.Write(_writeEnd, bytes, bytes.Length) == bytes.Length;
+        return Libc.Write(_writeEnd, bytes, (nuint)bytes.Length) == bytes.Length;
     }
 }

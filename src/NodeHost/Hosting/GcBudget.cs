@@ -1,4 +1,4 @@
-using Orchestrator.NodeHost.Edge;
+using Orchestrator.Contracts.Native;
 
 namespace Orchestrator.NodeHost.Hosting;
 

@@ -1,5 +1,4 @@
-using System.ComponentModel;
-using System.Diagnostics;
+using Orchestrator.Contracts.Native;
 
 namespace Orchestrator.NodeHost.Hosting;
 
@@ -57,12 +56,11 @@ sealed class HostShutdown(NodeSettings settings)
             return false;
         try
         {
-            ProcessStartInfo start = new("systemctl", "is-system-running") { RedirectStandardOutput = true };
-            start.Environment.Remove("NOTIFY_SOCKET");
-            using var process = Process.Start(start)!; // null only with the shell
-            return await process.StandardOutput.ReadLineAsync().WaitAsync(QueryTimeout) == "stopping";
+            return (
+                    await ExternalProgram.RunAsync(["systemctl", "is-system-running"], QueryTimeout, default)
+                ).StandardOutput == "stopping";
         }
-        catch (Exception e) when (e is Win32Exception or TimeoutException)
+        catch (Exception e) when (e is IOException or TimeoutException)
         {
             log.Warning("Pods keep running, because `systemctl is-system-running` failed: {Problem}", e.Message);
             return false;

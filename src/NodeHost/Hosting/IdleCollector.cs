@@ -1,4 +1,5 @@
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Native;
 
 namespace Orchestrator.NodeHost.Hosting;
 
@@ -63,7 +64,7 @@ sealed class IdleCollector
                 return;
             }
 
-            _ = Edge.Libc.MallocTrim(0); // what the JIT and OpenSSL have freed
+            _ = Libc.MallocTrim(0); // what the JIT and OpenSSL have freed
         }
     }
 

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
-using Orchestrator.NodeHost.Edge;
+using Orchestrator.Contracts.Native;
 
 namespace Orchestrator.NodeHost.Hosting;
 

@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Native;
 using Orchestrator.Contracts.Time;
 using Orchestrator.NodeAgent;
 using Orchestrator.NodeAgent.Machine;

@@ -1,12 +1,13 @@
-using System.ComponentModel;
-using System.Diagnostics;
 using System.Text.Json;
+using Orchestrator.Contracts.Native;
 
 namespace Orchestrator.Oci.Client;
 
 /// <summary>Runs a credential helper, such as docker-credential-ecr-login (docker/docker-credential-helpers).</summary>
 static class CredentialProgram
 {
+    const int MaxOutputBytes = 1 << 20;
+
     /// <summary>A helper may have to ask its cloud provider.</summary>
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
@@ -17,30 +18,17 @@ static class CredentialProgram
         var program = "docker-credential-" + helper;
         if (helper.Contains('/', StringComparison.Ordinal))
             throw Failed("has a slash in its name");
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(Timeout);
-        using Process process = new();
-        process.StartInfo = new ProcessStartInfo(program, ["get"])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
         try
         {
-            process.Start();
-            var output = process.StandardOutput.ReadToEndAsync(limit.Token);
-            var errors = process.StandardError.ReadToEndAsync(limit.Token);
-            Send(process.StandardInput, server);
-            await Task.WhenAll(output, errors, process.WaitForExitAsync(limit.Token));
-            if (process.ExitCode == 0)
-                return Parse(await output);
-            var reason = $"{await output} {await errors}".Trim();
+            var result = await ExternalProgram.RunAsync([program, "get"], Timeout, cancel, server, MaxOutputBytes);
+            if (result.ExitCode == 0)
+                return Parse(result.StandardOutput);
+            var reason = result.Output;
             return reason.Contains("credentials not found", StringComparison.Ordinal)
                 ? null
-                : throw Failed($"exited with {process.ExitCode}: {reason[..Math.Min(reason.Length, 500)]}");
+                : throw Failed($"exited with {result.ExitCode}: {reason[..Math.Min(reason.Length, 500)]}");
         }
-        catch (Win32Exception)
+        catch (IOException)
         {
             throw Failed("can't be started; install it in the PATH");
         }
@@ -48,27 +36,12 @@ static class CredentialProgram
         {
             throw Failed("printed no JSON object with Username and Secret");
         }
-        catch (OperationCanceledException)
+        catch (TimeoutException)
         {
-            process.Kill(entireProcessTree: true);
-            cancel.ThrowIfCancellationRequested();
             throw Failed($"did not finish in {Timeout.TotalSeconds} s");
         }
 
         ImageException Failed(string how) => new(ImageFault.Unauthorized, $"credential helper {program} {how}");
-    }
-
-    static void Send(StreamWriter input, string server)
-    {
-        try
-        {
-            using (input)
-                input.Write(server);
-        }
-        catch (IOException)
-        {
-            // It exited without reading. Its output and exit code decide.
-        }
     }
 
     static RegistryCredential? Parse(string output)

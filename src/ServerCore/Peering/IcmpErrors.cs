@@ -1,11 +1,11 @@
 using System.Net;
 using System.Net.Sockets;
-using System.Runtime.InteropServices;
+using Orchestrator.Contracts.Native;
 
 namespace Orchestrator.ServerCore.Peering;
 
 /// <summary>Tells who sent the ICMP error that a socket got. Source: ip(7), IP_RECVERR, on 64-bit Linux.</summary>
-static partial class IcmpErrors
+static class IcmpErrors
 {
     const int ErrorQueueWithoutWaiting = 0x2040,
         ControlBytes = 256;
@@ -23,13 +23,10 @@ static partial class IcmpErrors
     public static unsafe IPAddress? SenderOf(Socket socket)
     {
         var control = stackalloc byte[ControlBytes];
-        nint[] message = [0, 0, 0, 0, (nint)control, ControlBytes, 0]; // struct msghdr
-        if (socket.SafeHandle.IsClosed || ReceiveMessage(socket.SafeHandle, message, ErrorQueueWithoutWaiting) < 0)
+        Libc.MessageHeader message = new() { Control = control, ControlLength = ControlBytes };
+        if (socket.SafeHandle.IsClosed || Libc.Recvmsg(socket.SafeHandle, ref message, ErrorQueueWithoutWaiting) < 0)
             return null;
         ReadOnlySpan<byte> sender = new(control + SenderOffset, ControlBytes - SenderOffset);
         return new(socket.AddressFamily == AddressFamily.InterNetwork ? sender[4..8] : sender[8..24]);
     }
-
-    [LibraryImport("libc", EntryPoint = "recvmsg")]
-    private static partial nint ReceiveMessage(SafeSocketHandle socket, [In, Out] nint[] message, int flags);
 }

@@ -33,7 +33,7 @@ public sealed class AbiTests
     public void The_agent_selects_the_open_flags_of_its_architecture(string arch)
     {
         var (directory, nofollow) = ((int, int))Invoke(
-            "NodeAgent Syscalls.Libc",
+            "Contracts Native.Libc",
             "OpenFlags",
             Enum.Parse<System.Runtime.InteropServices.Architecture>(arch)
         );

@@ -82,7 +82,13 @@ public sealed partial class OutcomeDiagnosisTests
     [InlineData("", "nothing listens on port 80")]
     public void A_closed_port_is_the_same_alert_with_and_without_traffic(string listeners, string cause)
     {
-        OfPods(new("", Checks.Listeners) { Message = listeners, Used = 60 });
+        OfPods(
+            new("", Checks.Listeners)
+            {
+                Listeners = listeners.Split(' ', StringSplitOptions.RemoveEmptyEntries),
+                Used = 60,
+            }
+        );
         AssertOneAlert("RequestsFailing Deployment web", cause);
 
         RequestsFail(FailureReasons.Refused);
@@ -93,10 +99,16 @@ public sealed partial class OutcomeDiagnosisTests
     [Theory]
     [InlineData("80 9090", 600)]
     [InlineData("", 20)]
-    [InlineData("1000 10...", 600)]
-    public void A_pod_that_listens_or_is_starting_is_no_problem(string listeners, int seconds)
+    [InlineData(null, 600)] // too many to report
+    public void A_pod_that_listens_or_is_starting_is_no_problem(string? listeners, int seconds)
     {
-        OfPods(new("", Checks.Listeners) { Message = listeners, Used = seconds });
+        OfPods(
+            new("", Checks.Listeners)
+            {
+                Listeners = listeners?.Split(' ', StringSplitOptions.RemoveEmptyEntries),
+                Used = seconds,
+            }
+        );
 
         Assert.Empty(Diagnosis.Problems());
     }
@@ -160,7 +172,7 @@ public sealed partial class OutcomeDiagnosisTests
             new("n1", Checks.Listeners)
             {
                 Subject = new("Pod", "a", "db"),
-                Message = "127.0.0.1:5432",
+                Listeners = ["127.0.0.1:5432"],
                 Used = 60,
             }
         );

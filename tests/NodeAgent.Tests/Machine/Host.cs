@@ -1,3 +1,4 @@
+using Orchestrator.Contracts.Native;
 using Orchestrator.NodeAgent.Networking;
 using Orchestrator.NodeAgent.Networking.Netlink;
 using Orchestrator.NodeAgent.Syscalls;

@@ -152,7 +152,7 @@ public sealed class SelfTestTests : MachineTests
         );
 
         Assert.False(connecting.IsCompleted);
-        Assert.Equal("127.0.0.1:8080 3000", Outcome(Checks.Listeners)?.Message);
+        Assert.Equal(["127.0.0.1:8080", "3000"], Outcome(Checks.Listeners)?.Detail.Listeners);
         Assert.Equal("1 wait in the backlog of port 3000", Outcome(Checks.Accepts)?.Message);
 
         Socket Open() =>

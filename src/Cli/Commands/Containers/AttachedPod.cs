@@ -1,10 +1,10 @@
 using Grpc.Core;
+using Orchestrator.ApiMachinery.Tables;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
-using Orchestrator.Model.Tables;
 
 namespace Orchestrator.Cli.Commands.Containers;
 
@@ -127,7 +127,7 @@ sealed class AttachedPod(ClusterConnection cluster, ResourceKey key)
             // Reported below, with the pod's state.
         }
 
-        var state = pod is null ? "" : $": it is {PodColumns.StatusOf(pod)}";
+        var state = pod is null ? "" : $": it is {PodTable.Status(pod)}";
         throw new CliException(
             $"the container of pod/{key.Name} has not {what}{state}; see `orch describe pod/{key.Name}`"
         );

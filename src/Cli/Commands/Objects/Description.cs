@@ -1,4 +1,5 @@
 using System.Text;
+using Orchestrator.ApiMachinery.Tables;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
 using Orchestrator.Model;
@@ -110,7 +111,7 @@ sealed class Description
 
     void Pod(Pod pod)
     {
-        Line("Status", PodColumns.StatusOf(pod));
+        Line("Status", PodTable.Status(pod));
         if (pod.Status.Reason is { } reason) Line("Reason", reason);
         if (pod.Status.Message is { } message) Line("Message", message);
         Line("Node", pod.Spec.NodeName is { } node ? pod.Status.HostIp is { } host ? $"{node} ({host})" : node : "<none>");
@@ -211,7 +212,7 @@ sealed class Description
 
     void Cells(Resource resource, DateTimeOffset now)
     {
-        foreach (var column in Table.Of(resource.Key.Kind).Where(column => column.Name is not ("NAME" or "AGE"))) Line(column.Name[..1] + column.Name[1..].ToLowerInvariant(), column.Cell(resource, now));
+        foreach (var column in Table.Of(KnownKinds.Of(resource.Key.Kind)).Where(column => column.Name is not ("NAME" or "AGE") && column.Cell(resource, now) != "<unset>")) Line(column.Name[..1] + column.Name[1..].ToLowerInvariant(), column.Cell(resource, now));
     }
 
     void Amounts(string label, IReadOnlyDictionary<string, Model.Values.Quantity> amounts)

@@ -1,6 +1,5 @@
 using System.Diagnostics;
-using Orchestrator.Contracts;
-using Orchestrator.Contracts.Dialing;
+using Orchestrator.Contracts.Native;
 using Orchestrator.Reconcile.Certificates;
 
 namespace Orchestrator.ControlPlane.Acme;
@@ -107,24 +106,16 @@ sealed class Lego
             .. relay.Names.Select(each => $"--domains={each}"),
             "run",
         ];
-        ProcessStartInfo start = new("/bin/sh", ["-c", Script, "lego", .. arguments])
+        Dictionary<string, string?> variables = new(
+            settings.Variables.Select(each => KeyValuePair.Create(each.Key, (string?)each.Value))
+        )
         {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            WorkingDirectory = home,
+            ["PATH"] = SearchPath,
+            ["HOME"] = home,
+            ["LEGO_CA_CERTIFICATES"] = Path.Combine(home, "relay.crt"),
+            ["LEGO_DISABLE_CNAME_SUPPORT"] = settings.Solver.FollowsCnames ? "false" : "true",
+            ["AWS_EC2_METADATA_DISABLED"] = "true",
         };
-        var environment = start.Environment;
-        foreach (var name in environment.Keys.Except(Inherited).ToList())
-            environment.Remove(name);
-        ProxySettings.FromEnvironment.ExportTo(environment);
-        foreach (var (name, value) in settings.Variables)
-            environment[name] = value;
-        environment["PATH"] = SearchPath;
-        environment["HOME"] = home;
-        environment["LEGO_CA_CERTIFICATES"] = Path.Combine(home, "relay.crt");
-        environment["LEGO_DISABLE_CNAME_SUPPORT"] = settings.Solver.FollowsCnames ? "false" : "true";
-        environment["AWS_EC2_METADATA_DISABLED"] = "true";
-        return Process.Start(start)?.InBackground() ?? throw new IOException("no process was started");
+        return ExternalProgram.StartIsolated(Script, ["lego", .. arguments], home, Inherited, variables);
     }
 }

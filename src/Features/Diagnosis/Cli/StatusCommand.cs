@@ -127,7 +127,7 @@ static class StatusCommand
         CancellationToken token
     )
     {
-        var measured = Measurements.ReadAsync(cluster, given ?? "", token);
+        var measured = ServerMeasurements.ReadAsync(cluster, given ?? "", token);
         await Task.WhenAll(health, measured); // both wait for a server that is down
         var found = await Investigation.LoadAsync(
             cluster,

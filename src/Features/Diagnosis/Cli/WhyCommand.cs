@@ -25,7 +25,7 @@ static class WhyCommand
             var named = Target.ReadNamed(parsed.GetValue(targets)!, "explain"); // one or more
             using var cluster = shared.Connect(parsed);
             var query = new Query(shared.Namespace(parsed), "");
-            var investigation = await Investigation.LoadAsync(cluster, query.Namespace, await Measurements.ReadAsync(cluster, query.Namespace, token), token);
+            var investigation = await Investigation.LoadAsync(cluster, query.Namespace, await ServerMeasurements.ReadAsync(cluster, query.Namespace, token), token);
             foreach (var target in named)
             {
                 var resource = investigation.View.Find(target.KeyIn(query.Namespace))

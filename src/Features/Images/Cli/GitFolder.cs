@@ -1,6 +1,5 @@
-using System.ComponentModel;
-using System.Diagnostics;
 using System.Text;
+using Orchestrator.Contracts.Native;
 
 namespace Orchestrator.Cli.Commands.Applications.Images;
 
@@ -61,32 +60,27 @@ sealed class GitFolder(string directory)
     (int Status, string Output, string Error) Run(params string[] arguments)
     {
         // Given a plain name, .NET would prefer a program in the working directory.
-        var program = (Environment.GetEnvironmentVariable("PATH") ?? "")
-            .Split(Path.PathSeparator)
-            .Where(Path.IsPathRooted)
-            .Select(each => Path.Join(each, OperatingSystem.IsWindows() ? "git.exe" : "git"))
-            .FirstOrDefault(File.Exists);
+        var program = ExternalProgram.Find(OperatingSystem.IsWindows() ? "git.exe" : "git");
         if (program is null)
             return (-1, "", "git is not installed");
-        ProcessStartInfo start = new(program, ["-C", directory, "-c", "core.fsmonitor=", .. arguments])
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            StandardOutputEncoding = Encoding.UTF8,
-        };
-        // In a hook, these name the hook's repository.
-        foreach (var name in (string[])["GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE"])
-            start.Environment.Remove(name);
         try
         {
-            using Process git = new() { StartInfo = start };
-            git.Start();
+            using var git = ExternalProgram.Start(
+                [program, "-C", directory, "-c", "core.fsmonitor=", .. arguments],
+                start =>
+                {
+                    start.StandardOutputEncoding = Encoding.UTF8;
+                    // In a hook, these name the hook's repository.
+                    foreach (var name in (string[])["GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE"])
+                        start.Environment.Remove(name);
+                }
+            );
             var error = git.StandardError.ReadToEndAsync();
             var output = git.StandardOutput.ReadToEnd();
             git.WaitForExit();
             return (git.ExitCode, output, error.GetAwaiter().GetResult());
         }
-        catch (Win32Exception failure)
+        catch (IOException failure)
         {
             return (-1, "", failure.Message);
         }

@@ -1,6 +1,7 @@
 using System.IO.Enumeration;
 using Microsoft.Win32.SafeHandles;
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Native;
 using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Builds;

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Orchestrator.Contracts.Native;
 using Orchestrator.NodeAgent.Builds.Files;
 using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.Oci;

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Native;
 using Orchestrator.Dockerfiles.Paths;
 using Orchestrator.Dockerfiles.Planning;
 using Orchestrator.NodeAgent.Builds.Files;

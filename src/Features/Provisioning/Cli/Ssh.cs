@@ -1,9 +1,9 @@
-using System.ComponentModel;
 using System.Diagnostics;
 using System.Formats.Tar;
 using System.Text;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Native;
 
 namespace Orchestrator.Cli.Commands.Administration.Hosts;
 
@@ -144,17 +144,11 @@ sealed class Ssh(string? configFile, CancellationToken token)
     Process Start(params string[] arguments)
     {
         string[] config = configFile is null ? [] : ["-F", configFile];
-        ProcessStartInfo start = new("ssh", [.. config, .. Options, .. arguments])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
         try
         {
-            return Process.Start(start)!; // null only with the shell
+            return ExternalProgram.Start(["ssh", .. config, .. Options, .. arguments]);
         }
-        catch (Win32Exception failure)
+        catch (IOException failure)
         {
             throw new CliException($"can't run ssh; install OpenSSH's client: {failure.Message}");
         }

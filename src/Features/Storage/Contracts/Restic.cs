@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Orchestrator.Contracts.Native;
 
 namespace Orchestrator.Contracts.Backups;
 
@@ -189,29 +190,24 @@ sealed class Restic(BackupRepository repository, string scratch)
         }
     }
 
-    Process Start(IEnumerable<string> arguments, string directory)
-    {
-        ProcessStartInfo start = new("/bin/sh", ["-c", Script, "restic", .. arguments])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            WorkingDirectory = directory,
-        };
-        var environment = start.Environment;
-        foreach (var name in environment.Keys.Where(name => !Inherited.Contains(name.ToUpperInvariant())).ToList())
-            environment.Remove(name);
-        Dialing.ProxySettings.FromEnvironment.ExportTo(environment);
-        environment["HOME"] = scratch;
-        environment["TZ"] = "UTC";
-        environment["RESTIC_PROGRESS_FPS"] = "1";
-        environment["RESTIC_REPOSITORY"] = $"{repository.Root}/{repository.Namespace}";
-        environment["RESTIC_PASSWORD"] = repository.Password;
-        environment["AWS_ACCESS_KEY_ID"] = repository.AccessKey;
-        environment["AWS_SECRET_ACCESS_KEY"] = repository.SecretKey;
-        environment["AWS_DEFAULT_REGION"] = repository.Region;
-        return Process.Start(start)?.InBackground() ?? throw new IOException("restic can't be started");
-    }
+    Process Start(IEnumerable<string> arguments, string directory) =>
+        ExternalProgram.StartIsolated(
+            Script,
+            ["restic", .. arguments],
+            directory,
+            Inherited,
+            new Dictionary<string, string?>
+            {
+                ["HOME"] = scratch,
+                ["TZ"] = "UTC",
+                ["RESTIC_PROGRESS_FPS"] = "1",
+                ["RESTIC_REPOSITORY"] = $"{repository.Root}/{repository.Namespace}",
+                ["RESTIC_PASSWORD"] = repository.Password,
+                ["AWS_ACCESS_KEY_ID"] = repository.AccessKey,
+                ["AWS_SECRET_ACCESS_KEY"] = repository.SecretKey,
+                ["AWS_DEFAULT_REGION"] = repository.Region,
+            }
+        );
 
     static async Task EndAsync(Process process)
     {

@@ -1,5 +1,5 @@
+using Orchestrator.Contracts.Native;
 using Orchestrator.NodeAgent.Networking.Netlink;
-using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Networking.Firewall;
 

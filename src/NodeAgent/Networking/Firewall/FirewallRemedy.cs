@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
-using Orchestrator.NodeAgent.Syscalls;
+using Orchestrator.Contracts.Native;
 
 namespace Orchestrator.NodeAgent.Networking.Firewall;
 

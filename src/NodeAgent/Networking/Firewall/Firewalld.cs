@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Orchestrator.NodeAgent.Syscalls;
+using Orchestrator.Contracts.Native;
 
 namespace Orchestrator.NodeAgent.Networking.Firewall;
 

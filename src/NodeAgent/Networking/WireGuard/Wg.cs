@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Net;
+using Orchestrator.Contracts.Native;
 using Orchestrator.Model.Nodes;
-using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.Reconcile.Mesh;
 
 namespace Orchestrator.NodeAgent.Networking.WireGuard;

@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using Orchestrator.Contracts.Native;
 using Orchestrator.Model.Nodes;
 using Orchestrator.NodeAgent.Networking.Netlink;
-using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Networking.WireGuard;
 

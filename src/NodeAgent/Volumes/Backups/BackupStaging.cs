@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Orchestrator.Contracts.Native;
 using Orchestrator.Model.Storage;
 using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.NodeAgent.Volumes.Sized;

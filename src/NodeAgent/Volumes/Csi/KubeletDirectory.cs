@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Native;
 using Orchestrator.Model.Pods;
 using Orchestrator.NodeAgent.Syscalls;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Orchestrator.Contracts;
+using Orchestrator.Contracts.Native;
 using Orchestrator.Model.Storage;
 using Orchestrator.NodeAgent.Syscalls;
 

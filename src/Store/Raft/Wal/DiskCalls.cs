@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
+using Orchestrator.Contracts.Native;
 
 namespace Orchestrator.Store.Raft.Wal;
 
@@ -29,7 +30,7 @@ static class DiskCalls
     /// <exception cref="IOException">It has no room, or is broken.</exception>
     public static void Allocate(SafeFileHandle file, string path, long offset, long length)
     {
-        while (Fallocate(file, 0, offset, length) != 0 && Marshal.GetLastPInvokeError() != NotSupported) ThrowUnlessInterrupted("fallocate", path);
+        while (Libc.Fallocate(file, 0, offset, length) != 0 && Marshal.GetLastPInvokeError() != NotSupported) ThrowUnlessInterrupted("fallocate", path);
     }
 
     static void ThrowUnlessInterrupted(string call, string path)
@@ -37,7 +38,4 @@ static class DiskCalls
         var errno = Marshal.GetLastPInvokeError();
         if (errno != Interrupted) throw new IOException($"{call}({path}): errno {errno}, {new Win32Exception(errno).Message}", errno);
     }
-
-    [DllImport("libc", EntryPoint = "fallocate", SetLastError = true)]
-    static extern int Fallocate(SafeFileHandle file, int mode, long offset, long length);
 }

@@ -2,12 +2,12 @@ using System.CommandLine;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.Tables;
 using Orchestrator.Cli.Connection;
 using Orchestrator.Cli.Output;
 using Orchestrator.Compose;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Services;
-using Orchestrator.Model.Tables;
 
 namespace Orchestrator.Cli.Commands.Applications.Compose;
 
@@ -129,7 +129,7 @@ static class PsCommand
 
     static string[] Row(Pod pod, IEnumerable<Service> services)
     {
-        var (container, status) = (pod.Spec.Containers[0], PodColumns.StatusOf(pod));
+        var (container, status) = (pod.Spec.Containers[0], PodTable.Status(pod));
         if (pod.IsStopped() && pod.Status.ContainerStatuses is [{ State.Terminated: { } end }, ..])
             status = $"Exited ({end.ExitCode})";
         if (status == "Running" && container.ReadinessProbe is not null)

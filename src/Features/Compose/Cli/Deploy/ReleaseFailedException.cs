@@ -81,13 +81,11 @@ sealed class ReleaseFailedException(string cause, Pod? pod) : Exception(cause)
     }
 
     static async Task<string?> ListenersAsync(ProjectObjects objects, Pod pod, CancellationToken token) =>
-        (await Measurements.ReadAsync(objects.Cluster, objects.Namespace, token))
+        (await ServerMeasurements.ReadAsync(objects.Cluster, objects.Namespace, token))
             .Outcomes?.Of(Checks.Listeners, pod)
             .FirstOrDefault()
-            is { ConsecutiveFailures: 0 } seen
-            ? seen.Message is ""
-                ? "no port"
-                : seen.Message.Replace(" ", ", ", StringComparison.Ordinal)
+            is { ConsecutiveFailures: 0, Listeners: { } listeners }
+            ? string.Join(", ", listeners.DefaultIfEmpty("no port"))
             : null;
 
     /// <summary>A search spans the container's restarts, and works while a rollback removes the pod.</summary>

@@ -268,7 +268,7 @@ sealed class SiteCheck(ProjectObjects objects, DeploySettings settings)
     async Task<bool> IsCountedAsync(Ingress route, long since, CancellationToken token)
     {
         await Task.Delay(ProjectObjects.PollInterval * 10, token); // reports are seconds apart
-        var outcomes = (await Measurements.ReadAsync(objects.Cluster, objects.Namespace, token)).Outcomes;
+        var outcomes = (await ServerMeasurements.ReadAsync(objects.Cluster, objects.Namespace, token)).Outcomes;
         return outcomes
                 ?.About(Checks.Requests, route.Key)
                 .Any(each => each.SinceSuccess < TimeProvider.System.GetElapsedTime(since)) == true;

@@ -90,7 +90,7 @@ static class ProblemViews
     {
         try
         {
-            return await Measurements.ReadAsync(cluster, scope, token);
+            return await ServerMeasurements.ReadAsync(cluster, scope, token);
         }
         catch (Exception failure) when (failure is CliException or RpcException)
         {
@@ -108,7 +108,7 @@ static class ProblemViews
         {
             var (health, measured) = (
                 ServerHealth.ReadAsync(cluster, token),
-                Measurements.ReadAsync(cluster, scope, token)
+                ServerMeasurements.ReadAsync(cluster, scope, token)
             );
             return (
                 [

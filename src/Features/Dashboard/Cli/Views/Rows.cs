@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Registry;
-using Orchestrator.Cli.Output;
+using Orchestrator.ApiMachinery.Tables;
 using Orchestrator.Model;
 using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Events;
@@ -9,7 +9,6 @@ using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Services;
-using Orchestrator.Model.Tables;
 using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Cli.Dashboard.Views;
@@ -17,7 +16,7 @@ namespace Orchestrator.Cli.Dashboard.Views;
 /// <summary>What a list needs of an object: the cells of <c>orch get -o wide</c>, and a few facts by kind.</summary>
 sealed class Rows(ResourceDefinition kind)
 {
-    readonly List<Column> _columns = [.. Printer.ColumnsOf(kind).Where(each => each.Name is not ("NAME" or "AGE"))];
+    readonly List<Column> _columns = [.. Table.Of(kind).Where(each => each.Name is not ("NAME" or "AGE"))];
 
     public IEnumerable<string> Columns => _columns.Select(each => each.Name);
 
@@ -56,7 +55,7 @@ sealed class Rows(ResourceDefinition kind)
             {
                 ["node"] = pod.Spec.NodeName,
                 ["workload"] = WorkloadOf(pod),
-                ["status"] = PodColumns.StatusOf(pod),
+                ["status"] = PodTable.Status(pod),
                 ["finished"] = pod.IsTerminal(),
                 ["cpu"] = pod.Spec.Reserved(ResourceNames.Cpu).Millis,
                 ["memory"] = pod.Spec.Reserved(ResourceNames.Memory).Units,

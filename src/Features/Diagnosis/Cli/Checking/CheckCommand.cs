@@ -58,7 +58,7 @@ static class CheckCommand
         // A machine that has just started needs some rounds until tests against it count.
         for (var attempt = 1; ; attempt++)
         {
-            var measured = await Measurements.ReadAsync(cluster, "", token, runTests: true);
+            var measured = await ServerMeasurements.ReadAsync(cluster, "", token, runTests: true);
             if (measured.Outcomes is null)
                 throw new CliException("the server is too old to run tests; upgrade it");
             var found = await Investigation.LoadAsync(cluster, "", measured, token, Consistency.Serializable);

@@ -60,13 +60,12 @@ public static class ListenerFindings
     internal static Finding? Closed(Diagnoser diagnoser, Pod pod, int port, int forSeconds = 0)
     {
         if (
-            diagnoser.Outcomes.Of(Checks.Listeners, pod).FirstOrDefault() is not { ConsecutiveFailures: 0 } seen
+            diagnoser.Outcomes.Of(Checks.Listeners, pod).FirstOrDefault()
+                is not { ConsecutiveFailures: 0, Listeners: { } listeners } seen
             || seen.Used < forSeconds
             || diagnoser.Now - seen.SinceSuccess < pod.Metadata.CreationTimestamp // of a predecessor with its name
-            || seen.Message.EndsWith('.') // cut short
         )
             return null;
-        var listeners = seen.Message.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         if (
             listeners.Contains($"{port}")
             || listeners.Contains($"{pod.Status.PodIp}:{port}")
@@ -74,7 +73,7 @@ public static class ListenerFindings
         )
             return null;
         var (summary, advice) =
-            Array.Find(listeners, each => each.EndsWith($":{port}", StringComparison.Ordinal)) is { } local
+            listeners.FirstOrDefault(each => each.EndsWith($":{port}", StringComparison.Ordinal)) is { } local
                 ? ($"the pod listens on {local} only", "make the application listen on 0.0.0.0")
             : listeners is []
                 ? (

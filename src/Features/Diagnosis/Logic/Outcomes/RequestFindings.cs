@@ -102,10 +102,7 @@ static class RequestFindings
             return null;
         var expiring = diagnoser.ServerChecks.FirstOrDefault(each =>
             each.AlertName == AlertNames.CertificateExpiring
-            && worst.Message.Contains(
-                $" {each.Subject.Namespace}/{each.Subject.Name} expired",
-                StringComparison.Ordinal
-            )
+            && worst.ExpiredSecret == $"{each.Subject.Namespace}/{each.Subject.Name}"
         );
         return new(route.Key, $"{rate} TLS handshakes for {worst.Target} failed: {worst.Message}")
         {

@@ -124,7 +124,7 @@ static class TaskFindings
         ),
         new(PodSupervision, "it can't supervise a pod", $"check the container runtime; {SeeLog}"),
         new(Cleanup, "unused files can't be removed", FixDisk),
-        new(Measurements, "its resource usage is unknown", SeeLog),
+        new(DependencyChecks.Measurements, "its resource usage is unknown", SeeLog),
         new(VolumePlugins, "an external volume keeps failing", $"check its driver and storage server; {SeeLog}"),
         new(MountRecords, "a mount record is damaged", "repair or remove the file, then restart orchd", MinFailures: 1),
     ];
@@ -166,7 +166,7 @@ static class TaskFindings
                 );
         return rule switch
         {
-            { Advice: FixDisk } or { Check: Measurements or LogLinks } => Fails(Checks.Disk)
+            { Advice: FixDisk } or { Check: DependencyChecks.Measurements or LogLinks } => Fails(Checks.Disk)
                 || Has(NodeConditions.DiskPressure),
             { Check: RegistryPushes } => diagnoser
                 .Outcomes.Of(LimitChecks.RegistryQuota)

@@ -1,11 +1,11 @@
 using System.Net;
+using Orchestrator.Contracts.Native;
 using Orchestrator.Contracts.Outcomes;
 using Orchestrator.Model.Outcomes;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Machine;
 using Orchestrator.NodeAgent.Networking;
 using Orchestrator.NodeAgent.Pods;
-using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.NodeAgent.Uplink;
 
 namespace Orchestrator.NodeAgent.SelfTests;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using Orchestrator.Contracts.Native;
 using Orchestrator.Contracts.Outcomes;
 using Orchestrator.Model.Outcomes;
 using Orchestrator.NodeAgent.Networking;
@@ -63,9 +64,12 @@ sealed class PodSocketWatch(TimeProvider time)
     void Listeners(History history, Func<string, OutcomeCounter> counter)
     {
         var sockets = TcpSockets.In(TcpSockets.Listen);
-        var text = string.Join(' ', sockets.Select(Describe).Distinct().Order(StringComparer.Ordinal));
+        const int MaxReported = 32;
+        var listeners = sockets.Select(Describe).Distinct().Order(StringComparer.Ordinal).ToList();
+        var text = string.Join(' ', listeners);
         if (history.Listeners != text)
             (history.Listeners, history.ChangedAt) = (text, time.GetTimestamp());
+        counter(Checks.Listeners).Detail = listeners.Count > MaxReported ? null : new() { Listeners = { listeners } };
         counter(Checks.Listeners).Succeeded(text);
         counter(Checks.Listeners).Measured((long)time.GetElapsedTime(history.ChangedAt).TotalSeconds, 0);
 

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Win32.SafeHandles;
+using Orchestrator.Contracts.Native;
 using Orchestrator.NodeAgent.Networking;
 using Orchestrator.NodeAgent.Syscalls;
 

@@ -35,15 +35,14 @@ sealed partial class AlertEvaluator
         _began = clock.GetTimestamp();
     }
 
-    public static Diagnosis.Diagnoser Diagnose(
-        ClusterState state,
-        DateTimeOffset now,
-        IReadOnlyList<Diagnosis.Finding> checks,
-        OutcomeSet outcomes
-    ) => new(Diagnosis.ClusterView.Of(state), now) { ServerChecks = checks, Outcomes = outcomes };
-
     public Task EvaluateAsync(IReadOnlyList<Diagnosis.Finding> checks, OutcomeSet outcomes, CancellationToken token) =>
-        EvaluateAsync(Diagnose(_store.Current, _clock.GetUtcNow(), checks, outcomes), token);
+        EvaluateAsync(
+            new Diagnosis.Measurements(checks, outcomes).Diagnose(
+                Diagnosis.ClusterView.Of(_store.Current),
+                _clock.GetUtcNow()
+            ),
+            token
+        );
 
     public async Task EvaluateAsync(Diagnosis.Diagnoser diagnoser, CancellationToken token)
     {

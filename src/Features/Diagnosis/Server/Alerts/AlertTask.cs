@@ -95,7 +95,7 @@ sealed class AlertTask(
         var (found, outcomes) = (checks.AllAsync(token), checks.OutcomesAsync(token));
         await Task.WhenAll(found, outcomes);
         return await probes.HasQuorumAsync(token) // a replaced leader may not know it yet
-            ? AlertEvaluator.Diagnose(store.Current, clock.GetUtcNow(), await found, await outcomes)
+            ? new Measurements(await found, await outcomes).Diagnose(ClusterView.Of(store.Current), clock.GetUtcNow())
             : null;
     }
 }

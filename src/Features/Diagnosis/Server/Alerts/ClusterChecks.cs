@@ -65,11 +65,7 @@ sealed class ClusterChecks(
         if (!ServerFindings.HasQuorum(reports))
             checks.Add(ServerFindings.QuorumLost(options.ServerName, reports));
         var measured = await gathering;
-        Diagnoser diagnoser = new(ClusterView.Of(store.Current), clock.GetUtcNow())
-        {
-            ServerChecks = checks,
-            Outcomes = measured,
-        };
+        var diagnoser = new Measurements(checks, measured).Diagnose(ClusterView.Of(store.Current), clock.GetUtcNow());
         var seen = RootCauses.Observe(diagnoser, [], new HashSet<AlertKey>());
         return ([.. seen.Problems.Select(each => new MetricSample(1, each.Key.Labels()))], measured.All);
     }

@@ -1,6 +1,6 @@
 using System.Diagnostics;
+using Orchestrator.Contracts.Native;
 using Orchestrator.Dockerfiles.Paths;
-using Orchestrator.NodeAgent.Syscalls;
 using Orchestrator.Oci;
 using Orchestrator.Oci.Archives;
 

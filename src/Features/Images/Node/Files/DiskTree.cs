@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
+using Orchestrator.Contracts.Native;
 using Orchestrator.Dockerfiles.Paths;
 using Orchestrator.NodeAgent.Syscalls;
 

@@ -1,3 +1,4 @@
+using Orchestrator.Contracts.Native;
 using Orchestrator.Dockerfiles.Paths;
 using Orchestrator.NodeAgent.Syscalls;
 

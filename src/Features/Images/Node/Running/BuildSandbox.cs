@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Orchestrator.Contracts.Native;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Policies;

@@ -1,5 +1,6 @@
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Backups;
+using Orchestrator.Contracts.Native;
 using Orchestrator.Model.Storage;
 using Orchestrator.Model.Values;
 using Orchestrator.NodeAgent.Containers;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
+using Orchestrator.Contracts.Native;
 using Orchestrator.NodeAgent.Containers;
-using Orchestrator.NodeAgent.Syscalls;
 
 namespace Orchestrator.NodeAgent.Volumes.Backups;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Orchestrator.Contracts;
-using Orchestrator.NodeAgent.Syscalls;
+using Orchestrator.Contracts.Native;
 
 namespace Orchestrator.NodeAgent.Volumes.Replication;
 

@@ -23,6 +23,7 @@ export const ageColumn: Column<Row> = {
   render: (row) => <Age time={row.created} />,
 };
 
+const rarelySet = ["NOMINATED NODE", "READINESS GATES", "VOLUMEATTRIBUTESCLASS", "VOLUMEMODE"];
 const statusColumns = ["STATUS", "PHASE"];
 
 /** A cell of `orch get`, with a badge or a link where its column has one. */
@@ -50,7 +51,8 @@ export function KindTable<R extends Row>({ kind, list, showNamespace, hide = [],
   const hasBadge = list.columns.some((column) => statusColumns.includes(column));
   const cells = list.columns.map(
     (title, index): Column<R> | false =>
-      !hide.includes(title) && {
+      !hide.includes(title) &&
+      !rarelySet.includes(title) && {
         title: columnTitle(title),
         value: (row) => row.cells[index] ?? "",
         render: (row) => cellOf(title, row.cells[index] ?? "", row),

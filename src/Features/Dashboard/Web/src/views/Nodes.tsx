@@ -85,7 +85,13 @@ export function Nodes() {
       )}
       {nodes.rows.length > 0 && (
         <Card>
-          <KindTable kind="Node" list={nodes} showNamespace={false} hide={["POD-CIDR"]} isFiltered={false} />
+          <KindTable
+            kind="Node"
+            list={nodes}
+            showNamespace={false}
+            hide={["EXTERNAL-IP", "CONTAINER-RUNTIME"]}
+            isFiltered={false}
+          />
         </Card>
       )}
     </Page>

@@ -1,10 +1,11 @@
+using Orchestrator.ApiMachinery.Registry;
+using Orchestrator.ApiMachinery.Tables;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
-using Orchestrator.Model.Tables;
 using Orchestrator.Model.Values;
 
-namespace Orchestrator.Model.Tests.Tables;
+namespace Orchestrator.ApiMachinery.Tests;
 
 public sealed class TableTests
 {
@@ -21,7 +22,7 @@ public sealed class TableTests
             {
                 Phase = initialized ? PodPhase.Running : PodPhase.Pending,
                 Conditions = [new Condition { Type = PodConditions.Initialized, Status = initialized ? ConditionStatus.True : ConditionStatus.False }],
-                InitContainerStatuses = [new ContainerStatus { Name = "proxy", Ready = begun, Started = begun, State = new ContainerState { Running = new RunningState() } }, new ContainerStatus { Name = "setup" }],
+                InitContainerStatuses = [new ContainerStatus { Name = "proxy", Ready = begun, Started = begun, State = new ContainerState { Running = new RunningState() } }, new ContainerStatus { Name = "setup", State = initialized ? new ContainerState { Terminated = new TerminatedState() } : new ContainerState() }],
                 ContainerStatuses = [new ContainerStatus { Name = "main", Ready = initialized, State = initialized ? new ContainerState { Running = new RunningState() } : new ContainerState() }],
             },
         };
@@ -35,9 +36,9 @@ public sealed class TableTests
         Assert.Equal("N/A 25%", Row(new PodDisruptionBudget { Spec = new PodDisruptionBudgetSpec { MaxUnavailable = "25%" } }, "MIN AVAILABLE", "MAX UNAVAILABLE"));
         Assert.Equal("1000 true PreemptLowerPriority", Row(new PriorityClass { Value = 1000, GlobalDefault = true }, "VALUE", "GLOBAL-DEFAULT", "PREEMPTIONPOLICY"));
         var hard = new Dictionary<string, Quantity> { ["requests.cpu"] = Quantity.Parse("2"), ["pods"] = Quantity.Parse("5"), ["limits.cpu"] = Quantity.Parse("4") };
-        Assert.Equal("pods: 5, requests.cpu: 2 limits.cpu: 4", Row(new ResourceQuota { Spec = new ResourceQuotaSpec { Hard = hard } }, "REQUEST", "LIMIT"));
+        Assert.Equal("pods: 0/5, requests.cpu: 0/2 limits.cpu: 0/4", Row(new ResourceQuota { Status = new() { Hard = hard } }, "REQUEST", "LIMIT"));
     }
 
     static string Row(Resource resource, params string[] columns) =>
-        string.Join(' ', columns.Select(name => Table.Of(resource.Key.Kind).Single(column => column.Name == name).Cell(resource, DateTimeOffset.UnixEpoch)));
+        string.Join(' ', columns.Select(name => Table.Of(BuiltInResources.Registry.FindFor(resource)!).Single(column => column.Name == name).Cell(resource, DateTimeOffset.UnixEpoch)));
 }

@@ -2,16 +2,16 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Text;
 
-namespace Orchestrator.NodeAgent.Syscalls;
+namespace Orchestrator.Contracts.Native;
 
 /// <summary>How a program ended: its exit status and what it wrote, both streams together, cut at a limit.</summary>
 /// <param name="StandardOutput">What it wrote there alone.</param>
-sealed record ProgramResult(int ExitCode, string Output, string StandardOutput);
+public sealed record ProgramResult(int ExitCode, string Output, string StandardOutput);
 
 /// <summary>
 /// Runs a program to its end, with a time limit and a bound on what is kept of its output.
 /// </summary>
-static class ExternalProgram
+public static class ExternalProgram
 {
     // Enough to explain a failure; whatever a container's program writes must not fill the agent's memory.
     const int OutputBytes = 16 * 1024;
@@ -41,7 +41,8 @@ static class ExternalProgram
         }
         catch (OperationCanceledException)
         {
-            if (!process.HasExited) ProcessTree.Kill(process.Id);
+            if (!OperatingSystem.IsLinux()) process.Kill(entireProcessTree: true);
+            else if (!process.HasExited) ProcessTree.Kill(process.Id);
             if (cancel.IsCancellationRequested)
                 throw;
             throw new TimeoutException($"{command[0]} timed out after {timeout.TotalSeconds} s");
@@ -50,11 +51,11 @@ static class ExternalProgram
 
     /// <summary>The path of a program in PATH; null if it is not installed.</summary>
     public static string? Find(string name) =>
-        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Where(each => each.StartsWith('/')).Select(each => Path.Combine(each, name)).FirstOrDefault(File.Exists);
+        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator).Where(Path.IsPathRooted).Select(each => Path.Combine(each, name)).FirstOrDefault(File.Exists);
 
     /// <summary>Starts a program whose three streams are the caller's.</summary>
     /// <exception cref="IOException">It can't be started.</exception>
-    public static Process Start(IReadOnlyList<string> command)
+    public static Process Start(IReadOnlyList<string> command, Action<ProcessStartInfo>? prepare = null)
     {
         ProcessStartInfo start = new(command[0], command.Skip(1))
         {
@@ -64,6 +65,7 @@ static class ExternalProgram
         };
         foreach (var name in OfManager)
             start.Environment.Remove(name);
+        prepare?.Invoke(start);
         try
         {
             return Process.Start(start) ?? throw new IOException($"{start.FileName} can't be started");
@@ -73,6 +75,19 @@ static class ExternalProgram
             throw new IOException($"{start.FileName} can't be started: {e.Message}", e);
         }
     }
+
+    /// <summary>Runs a script that wraps a program, below the pods, with the proxy settings and only these others of the daemon's environment.</summary>
+    /// <param name="inherited">In capitals.</param>
+    public static Process StartIsolated(string script, IEnumerable<string> command, string directory, string[] inherited, IEnumerable<KeyValuePair<string, string?>> variables) =>
+        Start(["/bin/sh", "-c", script, .. command], start =>
+        {
+            start.WorkingDirectory = directory;
+            foreach (var name in start.Environment.Keys.Where(name => !inherited.Contains(name.ToUpperInvariant())).ToList())
+                start.Environment.Remove(name);
+            Dialing.ProxySettings.FromEnvironment.ExportTo(start.Environment);
+            foreach (var (name, value) in variables)
+                start.Environment[name] = value;
+        }).InBackground();
 
     static async Task WriteAsync(Process process, string? input, CancellationToken cancel)
     {

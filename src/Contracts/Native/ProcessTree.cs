@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Orchestrator.NodeAgent.Syscalls;
+namespace Orchestrator.Contracts.Native;
 
 /// <summary>
 /// The framework's kill of a tree reads all of /proc for each member. Twenty probes that time out every second would

@@ -3,16 +3,11 @@ using Orchestrator.Cli.Connection;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Outcomes;
 using Orchestrator.Diagnosis;
-using Orchestrator.Diagnosis.Outcomes;
 
 namespace Orchestrator.Cli.Diagnosis;
 
-/// <summary>What a diagnosis needs beside objects: the servers' own findings, and the machines' outcomes.</summary>
-/// <param name="Outcomes">Null if the user may not read them.</param>
-sealed record Measurements(IReadOnlyList<Finding> Checks, OutcomeSet? Outcomes)
+static class ServerMeasurements
 {
-    public static Measurements None { get; } = new([], null);
-
     /// <param name="scope">A namespace, or empty for all.</param>
     /// <param name="runTests">First runs all tests on all machines.</param>
     public static async Task<Measurements> ReadAsync(
@@ -46,10 +41,7 @@ sealed record Measurements(IReadOnlyList<Finding> Checks, OutcomeSet? Outcomes)
         }
         catch (RpcException failure) when (failure.StatusCode == StatusCode.PermissionDenied && !runTests)
         {
-            return None;
+            return Measurements.None;
         }
     }
-
-    public Diagnoser Diagnose(ClusterView view, DateTimeOffset now) =>
-        new(view, now) { ServerChecks = Checks, Outcomes = Outcomes ?? OutcomeSet.Empty };
 }

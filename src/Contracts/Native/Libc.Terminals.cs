@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace Orchestrator.NodeAgent.Syscalls;
+namespace Orchestrator.Contracts.Native;
 
 /// <summary>What terminals and descriptors that come over sockets need of the C library.</summary>
 static partial class Libc
@@ -11,7 +11,6 @@ static partial class Libc
     public const short PollOut = 4;
     public const nuint Tiocswinsz = 0x5414;
     public const int MsgCmsgCloexec = 0x40000000;
-    public const int SignalTerminate = 15;
 
     const int SolSocket = 1;
     const int ScmRights = 1;
@@ -61,10 +60,10 @@ static partial class Libc
     }
 
     [LibraryImport("libc", EntryPoint = "fcntl", SetLastError = true)]
-    public static partial int Fcntl(SafeFileHandle file, int command, int value);
+    public static partial int Fcntl(SafeHandle file, int command, int value);
 
     [LibraryImport("libc", EntryPoint = "pipe2", SetLastError = true)]
-    public static partial int Pipe2([Out] int[] ends, int flags);
+    public static partial int Pipe2(Span<int> ends, int flags);
 
     [LibraryImport("libc", EntryPoint = "poll", SetLastError = true)]
     public static partial int Poll([In, Out] PollFd[] files, nuint count, int milliseconds);

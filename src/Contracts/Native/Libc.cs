@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace Orchestrator.NodeAgent.Syscalls;
+namespace Orchestrator.Contracts.Native;
 
 /// <summary>
 /// The C library calls the agent makes where the framework has none. Declarations and constants only:

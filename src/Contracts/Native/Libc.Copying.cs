@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace Orchestrator.NodeAgent.Syscalls;
+namespace Orchestrator.Contracts.Native;
 
 /// <summary>Calls for copying a volume. A name is its bytes and a zero, since it need not be UTF-8.</summary>
 static partial class Libc

@@ -1,8 +1,9 @@
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Storage.Operations;
+using Orchestrator.Model.Tables;
 using Orchestrator.Model.Values;
 
-namespace Orchestrator.Model.Tables;
+namespace Orchestrator.ApiMachinery.Tables;
 
 /// <summary>What a list shows of moves, backups, restores, schedules and locations.</summary>
 static class VolumeOperationColumns
@@ -41,9 +42,9 @@ static class VolumeOperationColumns
         new("SCHEDULE", static (each, _) => ((VolumeBackupSchedule)each).Spec.Schedule),
         new("SUSPEND", static (each, _) => ((VolumeBackupSchedule)each).Spec.Suspend.ToString()),
         new("LAST SUCCESS", static (each, now) =>
-            Table.OrNone(
-                ((VolumeBackupSchedule)each).Status.LastSuccessfulTime is { } last ? Durations.Text(now - last) : null
-            )
+            ((VolumeBackupSchedule)each).Status.LastSuccessfulTime is { } last
+                ? Durations.Text(now - last)
+                : Columns.None
         ),
         new("OVERDUE", static (each, _) =>
             ((VolumeBackupSchedule)each).Status.Conditions.IsTrue(VolumeBackupScheduleStatus.Overdue).ToString()
@@ -57,5 +58,5 @@ static class VolumeOperationColumns
     ];
 
     static Column Of(string name, Func<VolumeOperationStatus, string?> cell) =>
-        new(name, (each, _) => Table.OrNone(cell(((IVolumeOperation)each).Status)));
+        new(name, (each, _) => cell(((IVolumeOperation)each).Status).Or(Columns.None));
 }

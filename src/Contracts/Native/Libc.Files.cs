@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Orchestrator.NodeAgent.Syscalls;
+namespace Orchestrator.Contracts.Native;
 
 /// <summary>Calls that take a whole path, for trees that no other process changes meanwhile.</summary>
 static partial class Libc

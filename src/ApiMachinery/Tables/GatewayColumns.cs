@@ -1,7 +1,7 @@
 using Orchestrator.Model.Gateways;
 using Orchestrator.Model.Meta;
 
-namespace Orchestrator.Model.Tables;
+namespace Orchestrator.ApiMachinery.Tables;
 
 /// <summary>What a list shows of gateways and HTTPRoutes.</summary>
 static class GatewayColumns

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Orchestrator.Model.Meta;
 
-namespace Orchestrator.Model.Tables;
+namespace Orchestrator.ApiMachinery.Tables;
 
 /// <summary>The columns that the CRDs of cert-manager, the Gateway API and MetalLB give their kinds.</summary>
 static class AddOnColumns
@@ -17,7 +17,7 @@ static class AddOnColumns
                 Wide(Spec("ISSUER", "issuerRef", "name")),
                 Wide(Condition("STATUS", "Ready", "message")),
             ],
-            "Issuer.cert-manager.io" or Certificates.ClusterIssuer.KindName =>
+            "Issuer.cert-manager.io" or Model.Certificates.ClusterIssuer.KindName =>
             [
                 Condition("READY", "Ready"),
                 Wide(Condition("STATUS", "Ready", "message")),
@@ -27,7 +27,7 @@ static class AddOnColumns
                 Spec("CONTROLLER", "controllerName"),
                 Condition("ACCEPTED", "Accepted"),
             ],
-            Gateways.GrpcRoutes.StorageName => [Spec("HOSTNAMES", "hostnames")],
+            Model.Gateways.GrpcRoutes.StorageName => [Spec("HOSTNAMES", "hostnames")],
             "L2Advertisement.metallb.io" =>
             [
                 Spec("IPADDRESSPOOLS", "ipAddressPools"),
