@@ -21,4 +21,12 @@ public sealed class BusyEdgeTests
         Assert.InRange(read, before, Environment.CpuUsage.TotalTime + TimeSpan.FromMilliseconds(50));
         Assert.Equal(TimeSpan.Zero, EdgeProcesses.CpuTime(0));
     }
+
+    /// <summary>The previous release finds the edge process by it, and the roots of two disks have the same inode.</summary>
+    [Fact]
+    public async Task A_directory_is_known_by_its_device_and_inode() =>
+        Assert.Equal(
+            (await Testing.Clusters.Shell.RunAsync("stat", "-c", "%Hd:%Ld:%i", "/dev")).Output.Trim(),
+            EdgeProcesses.IdOf("/dev")
+        );
 }

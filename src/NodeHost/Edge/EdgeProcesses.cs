@@ -140,10 +140,10 @@ static class EdgeProcesses
         );
 
     // Device and inode: a path has several spellings, and means another directory in a container. Source: statx(2).
-    static string IdOf(string directory)
+    internal static string IdOf(string directory)
     {
         Libc.Check(Libc.Statx(Libc.AtFdCwd, directory, 0, Libc.StatxBasicStats, out var status), $"statx {directory}");
-        return $"{status.DeviceMajor}:{status.DeviceMinor}:{status.Inode}";
+        return $"{(uint)status.FileSystem}:{status.FileSystem >> 32}:{status.Inode}";
     }
 
     static string Read(int process, string file)

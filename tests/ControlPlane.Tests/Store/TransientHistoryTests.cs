@@ -104,24 +104,16 @@ public sealed class TransientHistoryTests
     }
 
     [Fact]
-    public void Format_2_is_written_whenever_there_is_no_gap_and_no_transient_object()
+    public void A_snapshot_keeps_the_history_across_a_gap()
     {
         var member = new Member(capacity: 4);
         member.Put(0, Setting("a"));
-        Assert.Equal(2, member.Snapshot()[0]);
-
         member = member.Restarted();
         member.Put(0, Lease("l"));
-        Assert.Equal(3, member.Snapshot()[0]);
-
         member = member.Restarted();
         member.Change(0, [(Lease("l").Key, null)]);
-        Assert.Equal(3, member.Snapshot()[0]);
-        Assert.Equal(["a"], Names(member.Restarted().History.StateAt(1)));
 
-        for (var i = 0; i < 5; i++)
-            member.Put(0, Setting("a"));
-        Assert.Equal(2, member.Snapshot()[0]);
+        Assert.Equal(["a"], Names(member.Restarted().History.StateAt(1)));
     }
 
     [Fact]

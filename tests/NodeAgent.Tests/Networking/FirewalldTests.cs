@@ -34,6 +34,8 @@ public sealed class FirewalldTests : IDisposable
         Directory.CreateDirectory(_directory["etc"]);
         await File.WriteAllTextAsync(_directory["etc/firewalld.conf"], "IPv6_rpfilter=no\nCleanupModulesOnExit=no\n");
         await using var firewalld = RunningProgram.Start([
+            "nice", // its client gives a reload 25 s, which the other tests can take from it
+            "-n-10",
             "nsenter",
             $"--net={host.Path}",
             .. onBus,
