@@ -9,13 +9,12 @@ using Orchestrator.Reconcile.Jobs;
 
 namespace Orchestrator.Reconcile;
 
-/// <summary>
-/// Workloads adopt the orphans that their selector matches, and release what it no longer matches. Those of
-/// <c>orch apply</c> have always lived beside matching objects of others, so they adopt only what an earlier workload
-/// of their name left behind, and only instead of creating something. An upgrade therefore takes over no pod.
-/// </summary>
+/// <summary>Workloads adopt the orphans that their selector matches, and release what it no longer matches.</summary>
 static class Adoption
 {
+    /// <summary>With "false", no workload adopts the object.</summary>
+    public const string Annotation = "orchestrator/adopt";
+
     static readonly string[] OwnerKinds =
     [
         Deployment.KindName,
@@ -39,26 +38,23 @@ static class Adoption
         Job.IndexKey,
     ];
 
-    /// <summary>Whether a workload adopts and releases by its selector alone, as in Kubernetes.</summary>
-    public static bool IsComplete(Resource owner) =>
-        owner is ReplicationController || (owner.FollowsKubernetes() && OwnerKinds.Contains(owner.Kind));
+    /// <summary>A legacy workload waits for its migration, which exempts the orphans that it has lived beside.</summary>
+    public static bool Adopts(Resource owner) =>
+        owner is ReplicationController || (!owner.IsLegacy() && OwnerKinds.Contains(owner.Kind));
 
     /// <summary>The namespaces in which an orphan may find an owner.</summary>
     public static IEnumerable<string> Namespaces(ClusterState state) =>
-        OwnerKinds.SelectMany(state.All<Resource>).Where(IsComplete).Select(each => each.Namespace).Distinct();
+        OwnerKinds.SelectMany(state.All<Resource>).Where(Adopts).Select(each => each.Namespace).Distinct();
 
     /// <summary>Whether a change may have brought an orphan and an owner together.</summary>
     public static bool Concerns(Change change) =>
         change.After is { } after
         && (
-            (IsComplete(after) && change.Before?.Metadata.Generation != after.Metadata.Generation)
+            (Adopts(after) && change.Before?.Metadata.Generation != after.Metadata.Generation)
             || (
                 after is Pod or ReplicaSet or ControllerRevision
                 && IsOrphan(after)
-                && !(
-                    ReferenceEquals(change.Before?.Metadata.Labels, after.Metadata.Labels)
-                    && change.Before.Metadata.Controller() is null
-                )
+                && !(ReferenceEquals(change.Before?.Metadata.Labels, after.Metadata.Labels) && IsOrphan(change.Before))
             )
         );
 
@@ -67,7 +63,7 @@ static class Adoption
     {
         var owners = OwnerKinds
             .SelectMany(kind => state.In<Resource>(kind, @namespace))
-            .Where(owner => IsComplete(owner) && owner.Metadata.DeletionTimestamp is null);
+            .Where(owner => Adopts(owner) && owner.Metadata.DeletionTimestamp is null);
         return Adopt(state, @namespace, [.. owners], now);
     }
 
@@ -78,7 +74,7 @@ static class Adoption
             return release;
         var plan = reconcile();
         return
-            OwnerKinds.Contains(owner.Kind)
+            Adopts(owner)
             && plan.Operations.Any(each => each is Create)
             && Adopt(state, owner.Namespace, [owner], now) is { IsEmpty: false } adoption
             ? adoption
@@ -109,7 +105,7 @@ static class Adoption
 
     // A ReplicaSet or ReplicationController releases a pod in the plan that replaces it.
     static Plan Release(ClusterState state, Resource owner, DateTimeOffset now) =>
-        !IsComplete(owner) || ReplicaOwner.From(owner) is not null
+        !Adopts(owner) || ReplicaOwner.From(owner) is not null
             ? Plan.Nothing
             : PlanBatch.Combine(
                 from dependent in DependentKinds.SelectMany(kind => state.ControlledBy<Resource>(kind, owner))
@@ -142,8 +138,15 @@ static class Adoption
 
     public static bool WouldAdopt(Resource owner, Resource other) => IsOrphan(other) && Wants(owner, other);
 
+    public static IEnumerable<Resource> WantedBy(ClusterState state, Resource owner) =>
+        DependentKinds
+            .SelectMany(kind => state.In<Resource>(kind, owner.Namespace))
+            .Where(each => WouldAdopt(owner, each));
+
     static bool IsOrphan(Resource resource) =>
-        resource.Metadata.Controller() is null && resource.Metadata.DeletionTimestamp is null;
+        resource.Metadata.Controller() is null
+        && resource.Metadata.DeletionTimestamp is null
+        && resource.Metadata.Annotations.GetValueOrDefault(Annotation) != "false";
 
     static bool Wants(Resource owner, Resource orphan) =>
         (owner, orphan) switch
@@ -153,27 +156,11 @@ static class Adoption
             (ReplicaSet or ReplicationController or Job, Pod pod) => !pod.IsTerminal(),
             _ => false,
         }
-        && (
-            IsComplete(owner)
-            || (orphan.Metadata.CreationTimestamp < owner.Metadata.CreationTimestamp && IsNamedAfter(owner, orphan))
-        )
         && SelectorOf(owner) is { IsEmpty: false } selector
         && selector.Matches(orphan.Metadata.Labels);
 
-    static bool IsNamedAfter(Resource owner, Resource orphan) =>
-        (owner, orphan) switch
-        {
-            (Deployment, ReplicaSet set) => set.Name == $"{owner.Name}-{TemplateHash.On(set)}",
-            (StatefulSet or DaemonSet, Pod pod) => HasPrefix(owner, TemplateRevisions.NameOn(pod) ?? ""),
-            (ReplicaSet, Pod) => HasPrefix(owner, orphan.Name)
-                && orphan.Name.Length == owner.Name.Length + 1 + Ids.EndingLength,
-            _ => HasPrefix(owner, orphan.Name),
-        };
-
-    static bool HasPrefix(Resource owner, string name) => name.StartsWith($"{owner.Name}-", StringComparison.Ordinal);
-
     static bool IsMemberName(StatefulSet set, string pod) =>
-        HasPrefix(set, pod)
+        pod.StartsWith($"{set.Name}-", StringComparison.Ordinal)
         && int.TryParse(pod.AsSpan(set.Name.Length + 1), NumberStyles.None, CultureInfo.InvariantCulture, out _);
 
     static LabelSelector? SelectorOf(Resource owner) =>

@@ -10,7 +10,7 @@ using Orchestrator.Reconcile.Deployments;
 namespace Orchestrator.Reconcile;
 
 /// <summary>
-/// Compares and names the pod templates of workloads that follow Kubernetes. Every field counts, declared or not. Key
+/// Compares and names pod templates. Every field counts, declared or not. Key
 /// order, the API server's notes on exact values, and what controllers add to a revision's template do not.
 /// </summary>
 public static class CanonicalTemplate

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Orchestrator.Model;
 using Orchestrator.Model.Configuration;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
@@ -53,9 +52,7 @@ public sealed record CausedRollout(ResourceKey Workload, bool TemplateChanged, I
                 && !Covers(Pending(before, old), pending)
             select new CausedRollout(
                 old.Key,
-                workload.FollowsKubernetes()
-                    ? !CanonicalTemplate.Same(TemplateOf(old), TemplateOf(workload))
-                    : !ModelJson.Same(TemplateOf(old), TemplateOf(workload)),
+                !CanonicalTemplate.Same(TemplateOf(old), TemplateOf(workload)),
                 ChangedSources(before, after, workload)
             ),
         ];

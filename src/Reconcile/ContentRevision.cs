@@ -10,57 +10,37 @@ using Orchestrator.Reconcile.Deployments;
 namespace Orchestrator.Reconcile;
 
 /// <summary>
-/// Decides which revision a workload asks for, given its ConfigMaps and Secrets. A new revision is named by its template
-/// and the versions (uid and generation) of those objects, as in every release. It then stays the wanted one while the
-/// keys that its pods read keep their values, which the <see cref="RolloutAnnotations.ConfigDigest"/> annotation tracks.
-/// A workload that follows Kubernetes finds its revision by <see cref="CanonicalTemplate"/> equality instead of by name.
+/// Decides which revision a workload asks for: the newest whose template is its own, by <see cref="CanonicalTemplate"/>.
+/// If it rolls on config changes, the keys that the revision's pods read must also have kept their values, which the
+/// <see cref="RolloutAnnotations.ConfigDigest"/> annotation tracks.
 /// </summary>
 sealed class ContentRevision
 {
     readonly ClusterState _state;
     readonly Resource _owner;
-    readonly PodTemplate _ownTemplate;
-    readonly List<Resource> _revisions;
-    readonly Resource? _newest;
     readonly Resource? _kept;
 
     /// <param name="revisions">The owner's ReplicaSets or ControllerRevisions.</param>
     public ContentRevision(ClusterState state, Resource owner, PodTemplate template, IEnumerable<Resource> revisions)
     {
-        (_state, _owner, _ownTemplate) = (state, owner, template);
-        var newestFirst = _revisions = revisions.OrderByDescending(NumberOf).ToList();
-        _newest = newestFirst.FirstOrDefault();
+        (_state, _owner, Template) = (state, owner, template);
+        var newestFirst = revisions.OrderByDescending(NumberOf).ToList();
 
         // Without a required key new pods could not start, and those that run have what they need.
-        var ignoresConfig = !RolloutAnnotations.RollsOnConfigChange(owner) || LacksRequired(template);
-        if (owner.FollowsKubernetes())
-        {
-            ignoresConfig |= !ConfigUse.In(template.Spec, owner.Namespace).Any();
-            _kept = newestFirst.Find(each => HashOf(each) is not null && (ignoresConfig || DigestOf(each) is not null) && CanonicalTemplate.Same(template, TemplateOf(each)));
-            (Template, Hash) = (template, _kept is null ? FreeHash(newestFirst) : HashOf(_kept)!); // it was found with one
-            return;
-        }
-
-        _kept = newestFirst.Find(each => (ignoresConfig || DigestOf(each) is not null) && HasOwnTemplate(each));
-        Template = _kept is null ? Versioned() : With(template, VersionsIn(_kept));
-        Hash = HashFor(Template);
+        var ignoresConfig = !RolloutAnnotations.RollsOnConfigChange(owner) || LacksRequired(template) || !ConfigUse.In(template.Spec, owner.Namespace).Any();
+        _kept = newestFirst.Find(each => HashOf(each) is not null && (ignoresConfig || DigestOf(each) is not null)
+            && (CanonicalTemplate.Same(template, TemplateOf(each)) || HasLegacyHash(each)));
+        Hash = _kept is null ? FreeHash(newestFirst) : HashOf(_kept)!; // it was found with one
     }
 
     /// <summary>The template of the wanted revision, which may not exist yet.</summary>
     public PodTemplate Template { get; }
 
     /// <summary>The name of the wanted revision. One that a Kubernetes client has created may have any.</summary>
-    public string Name => _owner.FollowsKubernetes() && _kept is not null ? _kept.Name : $"{_owner.Name}-{Hash}";
+    public string Name => _kept?.Name ?? $"{_owner.Name}-{Hash}";
 
     /// <summary>Names the wanted revision.</summary>
     public string Hash { get; }
-
-    /// <summary>The wanted revision's template with the present versions of what it refers to.</summary>
-    PodTemplate Versioned()
-    {
-        var lacksObject = _ownTemplate.Spec.References(_owner.Namespace, needed: true).Any(key => _state.Find(key) is null);
-        return With(_ownTemplate, _newest is not null && lacksObject ? VersionsIn(_newest) : Versions(_ownTemplate));
-    }
 
     /// <summary>Whether the keys that a revision's pods read still have the values that it began with.</summary>
     public bool IsCurrent(Resource revision) =>
@@ -98,8 +78,8 @@ sealed class ContentRevision
             stored = DigestPrefix(storedVersions) + RevisionKey.Migrate(_state, digest);
         if (stored?.StartsWith(DigestPrefix(versions), StringComparison.Ordinal) == true)
             return ReadsSecret(template) && RevisionKey.IsOutdated(_state, stored.Split(':')[^1]) ? PresentDigest(template) : stored;
-        if (versions == VersionsIn(revision))
-            return PresentDigest(template); // also one that an older server has made
+        if (versions == VersionsIn(revision) && (versions is not null || (stored is null && HasLegacyHash(revision))))
+            return PresentDigest(template); // a legacy revision names its versions, and may have no digest yet
         if (LacksRequired(template))
             return stored; // it may come back with the same values
         if (revision == _kept && !RolloutAnnotations.RollsOnConfigChange(_owner))
@@ -132,25 +112,17 @@ sealed class ContentRevision
     string FreeHash(List<Resource> revisions)
     {
         var kind = _owner is Deployment ? ReplicaSet.KindName : ControllerRevision.KindName;
-        return Enumerable.Range(0, int.MaxValue).Select(collisions => CanonicalTemplate.Hash(_ownTemplate, collisions))
+        return Enumerable.Range(0, int.MaxValue).Select(collisions => CanonicalTemplate.Hash(Template, collisions))
             .First(hash => _state.Find(new ResourceKey(kind, _owner.Namespace, $"{_owner.Name}-{hash}")) is null && !revisions.Exists(each => HashOf(each) == hash));
     }
 
-    bool HasOwnTemplate(Resource revision)
+    /// <summary>Whether a legacy revision was named after the wanted template. Its own may differ in fields without effect.</summary>
+    bool HasLegacyHash(Resource revision)
     {
-        var own = With(_ownTemplate, VersionsIn(revision));
-        return UnhashedSettings.Of(own.Spec) == UnhashedSettings.Of(TemplateOf(revision).Spec)
-            && (revision is ReplicaSet set ? HashFor(own) == TemplateHash.On(set)
-                : TemplateHash.Of(own) == TemplateHash.Of(TemplateOf(revision)));
-    }
-
-    /// <summary>The released hash, unless a revision with other unhashed settings has that.</summary>
-    string HashFor(PodTemplate template)
-    {
-        var (plain, storage) = (TemplateHash.Of(template), UnhashedSettings.Of(template.Spec));
-        var extended = ShortHash.Of(Encoding.UTF8.GetBytes(plain + storage));
-        return _revisions.Exists(each => HashOf(each) == extended
-            || (HashOf(each) == plain && UnhashedSettings.Of(TemplateOf(each).Spec) != storage)) ? extended : plain;
+        var own = With(Template, VersionsIn(revision));
+        var (plain, rest) = (TemplateHash.Of(own), UnhashedSettings.Of(own.Spec));
+        return rest == UnhashedSettings.Of(TemplateOf(revision).Spec)
+            && (HashOf(revision) == plain || HashOf(revision) == ShortHash.Of(Encoding.UTF8.GetBytes(plain + rest)));
     }
 
     string? Versions(PodTemplate template)

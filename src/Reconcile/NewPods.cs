@@ -2,7 +2,6 @@ using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
-using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Reconcile;
 
@@ -15,9 +14,7 @@ static class NewPods
         {
             Name = name,
             // Webhooks derive the workload's name from it.
-            GenerateName = owner.FollowsKubernetes()
-                ? name[..(name.LastIndexOf('-') + 1)]
-                : template.Metadata.GenerateName,
+            GenerateName = name[..(name.LastIndexOf('-') + 1)],
             Namespace = owner.Namespace,
             Uid = ids.Uid(),
             OwnerReferences = [Owners.ReferenceTo(owner)],

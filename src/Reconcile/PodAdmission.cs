@@ -2,7 +2,6 @@ using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Values;
-using Orchestrator.Model.Workloads;
 using Orchestrator.Reconcile.Pods;
 using Orchestrator.Reconcile.ServiceAccounts;
 
@@ -12,13 +11,13 @@ namespace Orchestrator.Reconcile;
 public static class PodAdmission
 {
     /// <summary>
-    /// Adds its token, what its priority and runtime classes give it, the gate of its dependencies and the defaults of
-    /// LimitRanges. Idempotent.
+    /// Adds its token, what its priority and runtime classes give it, the gate of its dependencies, and the defaults of
+    /// LimitRanges and of its workload. Idempotent.
     /// </summary>
     public static Pod Mutate(ClusterState state, Pod pod)
     {
         var priorities = new Priorities(state.All<PriorityClass>(PriorityClass.KindName));
-        pod = RuntimeClassAdmission.Mutate(state, pod.FollowsKubernetes() ? LabelKeys.Merge(pod) : pod);
+        pod = RuntimeClassAdmission.Mutate(state, LabelKeys.Merge(PrivilegeEscalation.WithDefault(state, pod)));
         return Limits.Filled(
             Model.Pods.Dependencies.Gated(priorities.Given(TokenMount.Add(state, pod))),
             Limits.Of(state, pod.Namespace)

@@ -155,7 +155,7 @@ public static class RejectedPlans
         || mutated.Metadata.Labels.GetValueOrDefault(ControllerRevision.Label)
             != planned.Metadata.Labels.GetValueOrDefault(ControllerRevision.Label)
         || (
-            (workload is ReplicaSet || Adoption.IsComplete(workload))
+            (workload is ReplicaSet || Adoption.Adopts(workload))
             && Adoption.Keeps(workload, planned)
             && !Adoption.Keeps(workload, mutated)
         )

@@ -1,4 +1,3 @@
-using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Workloads;
@@ -9,10 +8,8 @@ namespace Orchestrator.Reconcile;
 static class RevisionRename
 {
     /// <summary>The copy's label still names the original. Null when there is nothing to rename.</summary>
-    public static Plan? Of(Resource owner, TemplateRevisions revisions, IEnumerable<Pod> pods)
+    public static Plan? Of(TemplateRevisions revisions, IEnumerable<Pod> pods)
     {
-        if (!owner.FollowsKubernetes())
-            return null;
         var copy = revisions.Update;
         if (
             copy.Metadata.Labels.GetValueOrDefault(ControllerRevision.Label, copy.Name) is var original

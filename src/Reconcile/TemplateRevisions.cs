@@ -53,7 +53,7 @@ sealed record TemplateRevisions(ControllerRevision Update, IReadOnlyList<Control
         var template = content.Template;
         var notes = new Dictionary<string, string> { [RolloutAnnotations.Revision] = number.ToString(CultureInfo.InvariantCulture) };
         if (owner.Metadata.Annotations.TryGetValue(RolloutAnnotations.ChangeCause, out var cause)) notes[RolloutAnnotations.ChangeCause] = cause;
-        var labelled = owner.FollowsKubernetes() ? template.With((ControllerRevision.Label, name)) : template;
+        var labelled = template.With((ControllerRevision.Label, name));
         return new ControllerRevision
         {
             Metadata = new ObjectMeta { Name = name, Namespace = owner.Namespace, Uid = ids.Uid(), Labels = labelled.Metadata.Labels, Annotations = content.WithNewDigest(notes), OwnerReferences = [Owners.ReferenceTo(owner)] },

@@ -123,7 +123,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
                 break;
             case Record when resource.Name.StartsWith(ClusterVersion.RecordPrefix, StringComparison.Ordinal): // a server may have been upgraded or downgraded
                 foreach (var each in AllButGarbage(state).Where(each => each.Controller is Controller.Deployments or Controller.StatefulSets or Controller.DaemonSets or Controller.Endpoints
-                    or Controller.Quotas or Controller.Budgets)) yield return each;
+                    or Controller.ReplicaSets or Controller.ReplicationControllers or Controller.CronJobs or Controller.Quotas or Controller.Budgets)) yield return each;
                 foreach (var each in (Work[])[Ingresses, Gateways, Balanced]) yield return each; // or have another virtual IP
                 break;
             case Record when change.Key == ClusterCopy.Key:
@@ -306,13 +306,13 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
 
     Plan Reconcile(ClusterState state, DateTimeOffset now, Ids ids, TimeSpan nodeLease, IPNetwork pods, Ipv6Plan? ipv6, TimeRebase? rebase) => Controller switch
     {
-        Controller.Deployments => OfOwner<Deployment>(state, Deployment.KindName, now, deployment => DeploymentReconciler.Reconcile(state, DeploymentObservation.Rebased(deployment, rebase), now, ids)),
-        Controller.ReplicaSets => OfOwner<ReplicaSet>(state, ReplicaSet.KindName, now, set => ReplicaSetReconciler.Reconcile(state, set, now, ids)),
-        Controller.StatefulSets => OfOwner<StatefulSet>(state, StatefulSet.KindName, now, set => StatefulSetReconciler.Reconcile(state, set, now, ids)),
-        Controller.DaemonSets => OfOwner<DaemonSet>(state, DaemonSet.KindName, now, set => DaemonSetReconciler.Reconcile(state, set, now, ids)),
-        Controller.Jobs => OfOwner<Job>(state, Job.KindName, now, job => JobReconciler.Reconcile(state, job, now, ids, rebase)),
-        Controller.CronJobs => OfOwner<CronJob>(state, CronJob.KindName, now, cron => CronJobReconciler.Reconcile(state, cron, now, ids)),
-        Controller.Endpoints => OfOwner<Service>(state, Service.KindName, now, service => EndpointSliceReconciler.Reconcile(state, service, now, ids)),
+        Controller.Deployments => OfOwner<Deployment>(state, Deployment.KindName, now, ids, deployment => DeploymentReconciler.Reconcile(state, DeploymentObservation.Rebased(deployment, rebase), now, ids)),
+        Controller.ReplicaSets => OfOwner<ReplicaSet>(state, ReplicaSet.KindName, now, ids, set => ReplicaSetReconciler.Reconcile(state, set, now, ids)),
+        Controller.StatefulSets => OfOwner<StatefulSet>(state, StatefulSet.KindName, now, ids, set => StatefulSetReconciler.Reconcile(state, set, now, ids)),
+        Controller.DaemonSets => OfOwner<DaemonSet>(state, DaemonSet.KindName, now, ids, set => DaemonSetReconciler.Reconcile(state, set, now, ids)),
+        Controller.Jobs => OfOwner<Job>(state, Job.KindName, now, ids, job => JobReconciler.Reconcile(state, job, now, ids, rebase)),
+        Controller.CronJobs => OfOwner<CronJob>(state, CronJob.KindName, now, ids, cron => CronJobReconciler.Reconcile(state, cron, now, ids)),
+        Controller.Endpoints => OfOwner<Service>(state, Service.KindName, now, ids, service => EndpointSliceReconciler.Reconcile(state, service, now, ids)),
         Controller.NetworkPolicies => state.Find<NetworkPolicy>(NetworkPolicy.KindName, Namespace, Name) is { } policy ? NetworkPolicyReconciler.Reconcile(state, policy) : Plan.Nothing,
         Controller.Claims => state.Find<PersistentVolumeClaim>(PersistentVolumeClaim.KindName, Namespace, Name)
             is { } claim
@@ -328,7 +328,7 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
         Controller.Evictions => EvictionReconciler.Reconcile(state, now),
         Controller.Taints => Nodes.NodeDates.Repair(state, now) ?? TaintReconciler.Reconcile(state, now, rebase),
         Controller.NodeCidrs => Nodes.NodeCidrs.Reconcile(state, pods, ipv6),
-        Controller.ReplicationControllers => OfOwner<ReplicationController>(state, ReplicationController.KindName, now,
+        Controller.ReplicationControllers => OfOwner<ReplicationController>(state, ReplicationController.KindName, now, ids,
             each => ReplicaSetReconciler.Reconcile(state, ReplicaOwner.Of(each), now, ids)),
         Controller.ExternalIps => ExternalIpReconciler.Reconcile(state, pods, ipv6, now),
         Controller.MisplacedPods => Nodes.MisplacedPods.Reconcile(state),
@@ -339,11 +339,11 @@ public readonly record struct Work(Controller Controller, string Namespace, stri
         Controller.Garbage => Garbage?.Reconcile(state, now, nodeLease) ?? Plan.Nothing,
     };
 
-    Plan OfOwner<T>(ClusterState state, string kind, DateTimeOffset now, Func<T, Plan> reconcile)
+    Plan OfOwner<T>(ClusterState state, string kind, DateTimeOffset now, Ids ids, Func<T, Plan> reconcile)
         where T : Resource => state.Find<T>(kind, Namespace, Name) switch
         {
             null => Plan.Nothing,
-            { Metadata.DeletionTimestamp: null } owner => Adoption.Around(state, owner, () => reconcile(owner), now),
+            { Metadata.DeletionTimestamp: null } owner => LegacyWorkloads.Migrate(state, owner, now, ids) ?? Adoption.Around(state, owner, () => reconcile(owner), now),
             var owner => reconcile(owner).ForDeleted(owner),
         };
 

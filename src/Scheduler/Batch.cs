@@ -1,6 +1,5 @@
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
-using Orchestrator.Model.Workloads;
 using Orchestrator.Scheduler.Asks;
 using Orchestrator.Scheduler.Evictions;
 using Orchestrator.Scheduler.Filters;
@@ -136,7 +135,7 @@ sealed class Batch(Cluster cluster, IReadOnlyList<Pod> pods)
         }
 
         if (shape.Priority <= _lowest) return;
-        var preemption = new Preemption(_fleet, cluster.Budgets, sparesHigher: pods[i].FollowsKubernetes());
+        var preemption = new Preemption(_fleet, cluster.Budgets);
         if (preemption.Find(shape) is not { } choice) return;
         foreach (var victim in choice.Victims)
         {

@@ -1,6 +1,5 @@
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.State;
-using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Scheduler;
 
@@ -21,7 +20,7 @@ public static class Placement
     ];
 
     /// <summary>Whether it is left to another scheduler, which binds it through the Kubernetes API.</summary>
-    public static bool HasOtherScheduler(Pod pod) => pod.FollowsKubernetes() && Fleet.ProfileNameOf(pod) is { Length: > 0 } name && !Policies.Profiles.Names.Contains(name);
+    public static bool HasOtherScheduler(Pod pod) => Fleet.ProfileNameOf(pod) is { Length: > 0 } name && !Policies.Profiles.Names.Contains(name);
 
     /// <summary>Decides for each pod in order; a pod that is placed takes its room before the next one is looked at.</summary>
     public static IReadOnlyList<Decision> Decide(ClusterState state, IReadOnlyList<Pod> pending, int seed = 0) => new Batch(Cluster.Of(state, seed), pending).Decide();

@@ -35,6 +35,12 @@ public sealed class JobUpdateTests
         const string Kept = """ "hostname":"h" """;
         const string Whole = $"""{Kept},"serviceAccountName":"worker" """;
         await using var server = await TestApiServer.StartAsync();
+        Model.Meta.Record old = new()
+        {
+            Metadata = new() { Name = "server-old" },
+            Data = """{"Version":"0.4.0"}""",
+        };
+        await server.WriteAsync(new Model.State.Create(old)); // so that the Job is a legacy one
         await server.OrchApplyAsync(Job("a", Kept));
 
         Assert.Equal(200, await PatchAsync(server, "a", Kept));

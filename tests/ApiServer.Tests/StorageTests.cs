@@ -32,7 +32,10 @@ public sealed class StorageTests
         await server.Api.PatchAsync($"{Deployments}/web/scale", """{"spec":{"replicas":3}}""");
         await server.Api.PatchAsync($"{Deployments}/web?fieldManager=helm", Deployment("web"), ApiClient.ApplyPatch);
 
-        Assert.Equal((3, 5, null), (Stored().Spec.Replicas, Stored().Spec.MinReadySeconds, Stored().Metadata.Behavior));
+        Assert.Equal(
+            (3, 5, true),
+            (Stored().Spec.Replicas, Stored().Spec.MinReadySeconds, RolloutAnnotations.RollsBack(Stored()))
+        );
         Assert.Equal(template, ModelJson.Encode(Stored().Spec.Template));
 
         Deployment Stored() => server.Store.Current.Find<Deployment>("Deployment", "default", "web")!;
@@ -203,10 +206,8 @@ public sealed class StorageTests
         Assert.Equal("3", (await server.Api.GetAsync($"{Quotas}/q")).At("spec.hard.services"));
     }
 
-    [Theory]
-    [InlineData(false, "app")]
-    [InlineData(true, null)]
-    public async Task A_put_erases_undeclared_fields_only_if_its_client_keeps_them(bool keeps, string? account)
+    [Fact]
+    public async Task A_put_erases_undeclared_fields()
     {
         await using var server = await TestApiServer.StartAsync();
         await server.Api.PostAsync(Deployments, Deployment("web", ""","serviceAccountName":"app" """));
@@ -214,9 +215,9 @@ public sealed class StorageTests
         var put = ModelJson.EncodeDeclared<Resource>(read with { Spec = read.Spec with { Replicas = 4 } });
 
         var operation = new Contracts.TransactOperation { Put = Google.Protobuf.ByteString.CopyFrom(put) };
-        await server.Grpc.Transact(new() { Operations = { operation }, KeepsUnknownFields = keeps }, new DirectCall());
+        await server.Grpc.Transact(new() { Operations = { operation } }, new DirectCall());
         var shown = await server.Api.GetAsync($"{Deployments}/web");
-        Assert.Equal(("4", account), (shown.At("spec.replicas"), shown.At("spec.template.spec.serviceAccountName")));
+        Assert.Equal(("4", null), (shown.At("spec.replicas"), shown.At("spec.template.spec.serviceAccountName")));
     }
 
     [Fact]
@@ -235,18 +236,17 @@ public sealed class StorageTests
         Assert.Equal("gateways", (await server.Api.GetAsync("/apis/mesh.example.com/v1")).At("resources.0.name"));
     }
 
-    [Theory]
-    [InlineData(false, "ConfigMap")]
-    [InlineData(true, "ConfigMap ServiceAccount")]
-    public async Task History_and_diff_show_a_released_client_only_kinds_that_it_can_decode(bool anyKind, string kinds)
+    [Fact]
+    public async Task History_and_diff_show_every_kind()
     {
+        const string kinds = "ConfigMap ServiceAccount";
         await using var server = await TestApiServer.StartAsync();
         var from = new Contracts.Moment { Revision = server.Store.Current.Revision };
         await server.Api.PostAsync(ConfigMaps, ConfigMap("a"));
         await server.Api.PostAsync("/api/v1/namespaces/default/serviceaccounts", """{"metadata":{"name":"app"}}""");
 
-        var history = await server.Grpc.History(new() { From = from, AnyKind = anyKind }, new DirectCall());
-        var diff = await server.Grpc.Diff(new() { From = from, AnyKind = anyKind }, new DirectCall());
+        var history = await server.Grpc.History(new() { From = from }, new DirectCall());
+        var diff = await server.Grpc.Diff(new() { From = from }, new DirectCall());
         Assert.Equal(kinds, string.Join(' ', history.Entries.Select(entry => entry.After.Kind)));
         Assert.Equal(kinds, string.Join(' ', diff.Objects.Select(entry => entry.After.Kind)));
     }

@@ -90,7 +90,7 @@ public sealed class AnyKindTests
         Assert.Equal("event/b\n", await cluster.OrchAsync("get ev --field-selector reason=b -o name"));
         var description = await cluster.OrchAsync("describe pod web");
         Assert.Matches(@"Events:\n  TYPE .*\n  Normal +b .*\n  Normal +a .*\n$", description);
-        Assert.Matches("Behavior: +Kubernetes", description);
+        Assert.Matches("Settings: +no-new-privileges off", description);
     }
 
     [Theory]

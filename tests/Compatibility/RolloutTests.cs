@@ -31,6 +31,30 @@ public sealed class RolloutTests
 
     [Theory]
     [MemberData(nameof(Release.Names), MemberType = typeof(Release))]
+    public async Task Writing_out_the_settings_rolls_nothing(string name)
+    {
+        var release = new Release(name);
+        var cluster = await OpenAsync(release);
+        var legacy = cluster
+            .Objects.Where(each => RollingKinds.Contains(KindOf(each)) && each["metadata"]!["behavior"] is null)
+            .Select(JsonLoss.NameOf)
+            .ToList();
+        Assert.NotEmpty(legacy);
+        cluster.UpgradeServers();
+
+        release.AssertNoProblems("the migration would restart pods.", Disruptions(cluster));
+
+        Assert.All(cluster.Objects.Where(each => legacy.Contains(JsonLoss.NameOf(each))), each =>
+            Assert.Equal("true", (string?)each["metadata"]!["annotations"]!["orchestrator/no-new-privileges"])
+        );
+        release.AssertNoProblems(
+            "applying the same manifests would restart pods.",
+            Disruptions(cluster, OfflineCluster.ReadManifest(release.Text("manifests.yaml")))
+        );
+    }
+
+    [Theory]
+    [MemberData(nameof(Release.Names), MemberType = typeof(Release))]
     public async Task Applying_the_same_manifests_again_rolls_nothing(string name)
     {
         var release = new Release(name);

@@ -205,20 +205,10 @@ public sealed class CsiTests
     [Theory]
     [InlineData("Deployment")]
     [InlineData("StatefulSet")]
-    public void A_stored_external_volume_leaves_the_hash_alone_and_a_change_of_it_rolls(string kind)
+    public void A_change_of_an_external_volume_rolls(string kind)
     {
         _cluster.Apply(App("a"));
         var first = Revision();
-        SmallCluster released = new(Cases.Seed);
-        released.Start(nodes: 1);
-        released.Apply(
-            new AppManifest(kind, "app")
-            {
-                Replicas = 1,
-                PodSpec = "volumes: [{name: data, cephfs: {monitors: [a]}}]",
-            }.ToString()
-        );
-        Assert.Equal(RevisionOf(released.Pods.Single()), first);
 
         _cluster.Apply(App("b"));
         Assert.NotEqual(first, Revision());

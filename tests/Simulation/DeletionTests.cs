@@ -72,14 +72,15 @@ public sealed class DeletionTests
     }
 
     [Fact]
-    public void A_pod_whose_owner_reference_is_removed_is_replaced()
+    public void A_pod_whose_owner_reference_is_removed_is_adopted_again()
     {
         _cluster.Apply(new AppManifest("ReplicaSet", "app").ToString());
         var pod = _cluster.Pods[0];
 
         Write(new Update(pod with { Metadata = pod.Metadata with { OwnerReferences = [] } }));
 
-        Assert.Equal(3, _cluster.Ready.Count);
+        Assert.Equal(["app", "app"], _cluster.Ready.Select(each => each.Metadata.Controller()?.Name));
+        Assert.Contains(_cluster.Ready, each => each.Name == pod.Name);
     }
 
     [Fact]

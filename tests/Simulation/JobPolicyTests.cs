@@ -37,7 +37,7 @@ public sealed class JobPolicyTests : ControllerScenario
         Wait(30);
 
         Assert.NotEqual(first.Name, Assert.Single(Cluster.Pods).Name);
-        Assert.Equal((1, throughKubernetes ? 1 : 0), (Work.Status.Active, Work.Status.Failed));
+        Assert.Equal((1, 1), (Work.Status.Active, Work.Status.Failed));
     }
 
     [Fact]
@@ -58,7 +58,7 @@ public sealed class JobPolicyTests : ControllerScenario
         Wait(11);
 
         Assert.Equal(2, Running.Count);
-        Assert.Equal(throughKubernetes ? (1, 1) : (0, null), (Work.Status.Failed, Work.Status.Terminating));
+        Assert.Equal((1, 1), (Work.Status.Failed, Work.Status.Terminating));
     }
 
     [Theory]
@@ -96,7 +96,7 @@ public sealed class JobPolicyTests : ControllerScenario
         Cluster.Exit(PodOf(1), 42);
 
         Assert.Equal("FailureTarget:MaxFailedIndexesExceeded Failed:MaxFailedIndexesExceeded", Conditions);
-        Assert.Equal(("0,1", throughKubernetes ? 3 : 2), (Work.Status.FailedIndexes, Work.Status.Failed));
+        Assert.Equal(("0,1", 3), (Work.Status.FailedIndexes, Work.Status.Failed));
         Assert.Empty(Running);
     }
 

@@ -36,7 +36,7 @@ public sealed class KubernetesBehaviorTests
     {
         var app = new AppManifest(kind, "app") { Container = ReadsStore };
         _api.Apply(ConfigMap("a: one"), $"{app}");
-        Assert.All(_cluster.Pods, pod => Assert.True(pod.FollowsKubernetes()));
+        Assert.All(_cluster.Pods, pod => Assert.False(pod.IsLegacy()));
         Assert.False(Rolls(() => _api.Apply(ConfigMap("a: two"))));
         Assert.Single(_api.List("ConfigMap"));
 
@@ -147,7 +147,7 @@ public sealed class KubernetesBehaviorTests
             _cluster.Now
         );
         Assert.Contains(plan.State.All<Pod>(Pod.KindName), pod =>
-            pod.Spec.Containers[0].Image == "v3" && pod.FollowsKubernetes()
+            pod.Spec.Containers[0].Image == "v3" && !pod.IsLegacy()
         );
     }
 
@@ -170,7 +170,7 @@ public sealed class KubernetesBehaviorTests
         Assert.Equal(["SuccessCriteriaMet", "Complete"], jobs[0].Status.Conditions.Select(each => each.Type));
         Assert.All(Sets.Concat<Resource>(_cluster.Pods).Concat(jobs), each =>
         {
-            Assert.True(each.FollowsKubernetes());
+            Assert.False(each.IsLegacy());
             Assert.Empty(each.Metadata.ManagedFields);
             Assert.Empty(each.Metadata.Finalizers);
             Assert.DoesNotContain(each.Metadata.Annotations.Keys, name =>

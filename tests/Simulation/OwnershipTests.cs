@@ -45,23 +45,11 @@ public sealed class OwnershipTests : ControllerScenario
     }
 
     [Theory]
-    [InlineData("ReplicaSet")]
-    [InlineData("DaemonSet")]
-    public void A_workload_of_orch_apply_leaves_a_matching_pod_of_somebody_else_alone(string kind)
-    {
-        Cluster.Apply(Stray);
-        Cluster.Apply($"{new AppManifest(kind, "app")}");
-
-        Assert.Equal(3, Cluster.Ready.Count);
-        Assert.Empty(Stored<Pod>("stray").Metadata.OwnerReferences);
-    }
-
-    [Theory]
     [InlineData("Deployment")]
     [InlineData("ReplicaSet")]
     [InlineData("StatefulSet")]
     [InlineData("DaemonSet")]
-    public void But_takes_back_what_was_orphaned_under_its_name(string kind)
+    public void A_workload_takes_back_what_was_orphaned_under_its_name(string kind)
     {
         Cluster.Apply($"{new AppManifest(kind, "app")}");
         var (pods, owner) = (Uids(), Cluster.State.All<Resource>(kind).Single());

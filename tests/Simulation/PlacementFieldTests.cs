@@ -90,9 +90,9 @@ public sealed class PlacementFieldTests : ControllerScenario
     }
 
     [Theory]
-    [InlineData(true, "p3 p4")]
-    [InlineData(false, "p1 p2 p4")]
-    public void Preemption_spares_the_higher_priority_or_the_most_pods(bool throughKubernetes, string survivors)
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Preemption_spares_the_higher_priority(bool throughKubernetes)
     {
         foreach (var (priority, cpu) in ((int, string)[])[(1, "800m"), (2, "1200m"), (3, "1600m"), (4, "2")])
         {
@@ -105,14 +105,14 @@ public sealed class PlacementFieldTests : ControllerScenario
             );
         }
 
-        Assert.Equal(survivors, string.Join(' ', Cluster.Ready.Select(pod => pod.Name)));
+        Assert.Equal("p3 p4", string.Join(' ', Cluster.Ready.Select(pod => pod.Name)));
     }
 
     [Theory]
     [InlineData("Pod", true)]
     [InlineData("Deployment", true)]
     [InlineData("Pod", false)]
-    public void Label_keys_are_merged_once_into_pods_of_the_Kubernetes_API(string kind, bool throughKubernetes)
+    public void Label_keys_are_merged_once_into_pods(string kind, bool throughKubernetes)
     {
         const string Spec =
             "topologySpreadConstraints: [{maxSkew: 1, topologyKey: kubernetes.io/hostname, "
@@ -124,7 +124,7 @@ public sealed class PlacementFieldTests : ControllerScenario
         Apply(throughKubernetes, kind == "Pod" ? Bare : $"{new AppManifest(kind, "web") { PodSpec = Spec }}");
 
         var merged = Cluster.Ready[0].Spec.TopologySpreadConstraints[0].LabelSelector?.MatchExpressions ?? [];
-        Assert.Equal(throughKubernetes ? "web" : "", string.Concat(merged.SelectMany(each => each.Values)));
+        Assert.Equal("web", string.Concat(merged.SelectMany(each => each.Values)));
     }
 
     [Fact]

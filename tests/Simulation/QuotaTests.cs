@@ -95,7 +95,7 @@ public sealed class QuotaTests : ControllerScenario
     }
 
     [Fact]
-    public void A_pod_of_the_Kubernetes_API_is_rejected_and_one_of_orch_apply_waits()
+    public void A_pod_beyond_the_quota_is_rejected()
     {
         Api.Apply(Quota("cpu: 15m"), $"{new AppManifest("Pod", "first")}");
 
@@ -104,9 +104,9 @@ public sealed class QuotaTests : ControllerScenario
             Api.Rejection($"{new AppManifest("Pod", "second")}"),
             StringComparison.Ordinal
         );
-        Cluster.Apply($"{new AppManifest("Pod", "second")}");
         Assert.Equal(("first", "{'cpu':'10m'}"), (Assert.Single(Cluster.Ready).Name, Used));
         Cluster.Exit(Stored<Pod>("first"), 0);
+        Cluster.Apply($"{new AppManifest("Pod", "second")}");
 
         Assert.Equal("second", Assert.Single(Cluster.Ready).Name);
     }

@@ -129,7 +129,7 @@ sealed partial class Story
         {
             var operation = Manifests.Merging.Apply.Decide(wanted, _cluster.State.Find(wanted.Resource.Key)) switch
             {
-                ToCreate create => new Create(create.Resource with { Metadata = create.Resource.Metadata with { Uid = $"uid-{create.Resource.Key}" } }),
+                ToCreate create => new Create(Model.Workloads.WorkloadSettings.WrittenOut(create.Resource with { Metadata = create.Resource.Metadata with { Uid = $"uid-{create.Resource.Key}" } })),
                 ToUpdate update => (Operation)new Update(update.Resource),
                 _ => new Expect(wanted.Resource.Key, _cluster.State.Find(wanted.Resource.Key)!.Metadata.Revision()), // unchanged, so it is there
             };

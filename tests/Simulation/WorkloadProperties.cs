@@ -81,6 +81,7 @@ public sealed class WorkloadProperties : IDisposable
             {
                 Completions = completions,
                 Parallelism = parallelism,
+                BackoffLimit = int.MaxValue, // an evicted pod counts as failed
                 CompletionMode = indexed ? CompletionMode.Indexed : CompletionMode.NonIndexed,
                 Template = Template("done") with { Spec = Template("done").Spec with { RestartPolicy = RestartPolicy.Never } },
             },
@@ -88,11 +89,11 @@ public sealed class WorkloadProperties : IDisposable
         var cluster = Lived(history, job, fence: null, (_, _, each) =>
             Assert.True(each.Pods.Count(pod => !pod.IsTerminal() && !pod.IsBeingDeleted()) <= parallelism, "more pods at a time than its parallelism"));
         foreach (var node in new[] { "n1", "n2", "n3" }) cluster.Revive(node);
-        cluster.Advance(TimeSpan.FromMinutes(1));
+        cluster.Advance(TimeSpan.FromMinutes(7)); // the longest back-off is six
         var ended = cluster.State.Find<Job>(Job.KindName, "default", "it")!; // nobody deletes it
         Assert.True(ended.IsComplete());
         Assert.Equal(completions, ended.Status.Succeeded);
-        if (indexed) Assert.Equal(completions == 1 ? "0" : $"0-{completions - 1}", ended.Status.CompletedIndexes);
+        if (indexed) Assert.Equal(completions switch { 1 => "0", 2 => "0,1", _ => $"0-{completions - 1}" }, ended.Status.CompletedIndexes);
     }, iter: Seeds);
 
     [Fact]

@@ -148,7 +148,7 @@ public sealed class AdmissionChain
 
     Resource AdmitCreate(WriteStep step, Resource wanted, ObjectRules rules)
     {
-        var created = SystemFields.ForCreate(wanted, _draft.Origin, _context.NewUid());
+        var created = SystemFields.ForCreate(_draft, wanted, _context.NewUid());
         CheckNamespace(step, created);
         created = created switch
         {

@@ -26,12 +26,16 @@ static class SystemFields
     /// <summary>Without vowels, so that no word comes of it.</summary>
     const string SuffixAlphabet = "bcdfghjklmnpqrstvwxz2456789";
 
-    public static Resource ForCreate(Resource wanted, Origin origin, string uid)
+    public static Resource ForCreate(Draft draft, Resource wanted, string uid)
     {
-        if (wanted is StatefulSet && origin == Origin.Kubernetes)
-            wanted = AutomaticFailover.AsOptIn(wanted);
-        var metadata = wanted.Metadata;
         var hasBehavior = WorkloadTraits.IsWorkload(wanted) || wanted is Service;
+        // For a server of 0.4, what orch creates stays legacy, which implies the same settings.
+        var isExplicit = hasBehavior && (draft.Origin == Origin.Kubernetes || ClusterVersion.IsCurrent(draft.State));
+        if (draft.Origin == Origin.Kubernetes)
+            wanted = wanted is StatefulSet ? AutomaticFailover.AsOptIn(wanted) : wanted;
+        else if (isExplicit && wanted.IsLegacy()) // else it is restored, with its settings
+            wanted = WorkloadSettings.WithDefaults(wanted, WorkloadSettings.Of(wanted));
+        var metadata = wanted.Metadata;
         return wanted with
         {
             Metadata = metadata.Unversioned() with
@@ -40,16 +44,20 @@ static class SystemFields
                 Uid = uid,
                 DeletionTimestamp = null,
                 DeletionGracePeriodSeconds = null,
-                Behavior = origin == Origin.Kubernetes && hasBehavior ? WorkloadBehavior.Kubernetes : metadata.Behavior,
+                Behavior = isExplicit ? WorkloadBehavior.Kubernetes : metadata.Behavior,
             },
         };
     }
 
     public static Resource ForUpdate(Draft draft, WriteStep step, Resource wanted, Resource live)
     {
+        // A setting that a manifest of orch no longer has returns to orch's default.
+        if (step.IsRestored ? wanted.IsLegacy() : !step.IsWhole)
+            wanted = WorkloadSettings.WithDefaults(wanted, WorkloadSettings.Of(live).Where(name => Has(live, name)));
+        var dropsFailover = Has(live, AutomaticFailover.Annotation) && !Has(wanted, AutomaticFailover.Annotation);
         wanted = (wanted, live) switch
         {
-            (StatefulSet, _) when AutomaticFailover.IsOptIn(live) => AutomaticFailover.AsOptIn(wanted),
+            (StatefulSet, _) when dropsFailover || AutomaticFailover.IsOptIn(live) => AutomaticFailover.AsOptIn(wanted),
             (Node node, Node stored) => ConditionTaints.Without(node, stored),
             _ => wanted,
         };
@@ -67,7 +75,7 @@ static class SystemFields
         if (step.IsWhole || step.RestoresFieldManagers)
             return updated;
 
-        // A released client reads an object into its own records and puts that back, without the fields it does not know.
+        // A manifest seldom has these fields.
         var metadata = updated.Metadata with
         {
             Finalizers = wanted.Metadata.Finalizers.Count > 0 ? wanted.Metadata.Finalizers : live.Metadata.Finalizers,
@@ -93,6 +101,8 @@ static class SystemFields
         static IReadOnlyDictionary<string, string> Counted(Resource each) =>
             each is Deployment ? each.Metadata.Annotations : each.Metadata.Labels;
     }
+
+    static bool Has(Resource resource, string annotation) => resource.Metadata.Annotations.ContainsKey(annotation);
 
     static Resource WithOwnership(Draft draft, Resource updated, Resource live)
     {

@@ -1,6 +1,7 @@
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.Values;
+using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.ApiServer.Admission;
 
@@ -10,19 +11,18 @@ static class VersionSkew
     public static WriteStep Check(Draft draft, WriteStep step)
     {
         if (!ClusterVersion.IsCurrent(draft.State))
-            draft.ReportNew(step, Maintenance);
+            draft.ReportNew(step, NewAnnotations);
         return step;
     }
 
-    // It fails closed on an annotation of the ingress that it does not know.
-    static IEnumerable<(string, ErrorMessage)> Maintenance(Resource resource) =>
-        resource is Ingress && resource.Metadata.Annotations.ContainsKey(IngressSettings.MaintenanceKey)
-            ?
-            [
-                (
-                    $"metadata.annotations.{IngressSettings.MaintenanceKey}",
-                    "works once all servers are upgraded; see `orch cluster status`"
-                ),
-            ]
-            : [];
+    // It fails closed on an annotation of the ingress that it does not know, and would ignore the settings.
+    static IEnumerable<(string, ErrorMessage)> NewAnnotations(Resource resource) =>
+        from name in resource is Ingress
+            ? [IngressSettings.MaintenanceKey]
+            : WorkloadSettings.Of(resource).Intersect([WorkloadSettings.NoNewPrivileges, AutomaticFailover.Annotation])
+        where resource.Metadata.Annotations.ContainsKey(name)
+        select (
+            $"metadata.annotations.{name}",
+            (ErrorMessage)"works once all servers are upgraded; see `orch cluster status`"
+        );
 }

@@ -14,7 +14,7 @@ public sealed partial class ClusterService
 {
     public override Task<HistoryReply> History(HistoryRequest request, ServerCallContext context) => RpcErrors.Translated(async () =>
     {
-        var wanted = Authorized(context, ScopeOf(request.Kind, request.Namespace, request.Name, derived: true, request.AnyKind));
+        var wanted = Authorized(context, ScopeOf(request.Kind, request.Namespace, request.Name, derived: true));
         if (request.Limit < 0) throw RpcErrors.Invalid("the limit must not be negative");
         var present = request.StartOnly ? store.Current : await store.ReadAsync(context.CancellationToken);
         var filter = FilterOf(wanted.Kind, wanted.Namespace, wanted.Name) with { SkipsStatus = request.SpecOnly };
@@ -48,7 +48,7 @@ public sealed partial class ClusterService
 
     public override Task<DiffReply> Diff(DiffRequest request, ServerCallContext context) => RpcErrors.Translated(async () =>
     {
-        var wanted = Authorized(context, ScopeOf(request.Kind, request.Namespace, request.Name, request.Derived, request.AnyKind));
+        var wanted = Authorized(context, ScopeOf(request.Kind, request.Namespace, request.Name, request.Derived));
         if (request.From is null) throw RpcErrors.Invalid("the start time or revision is required");
         var present = await store.ReadAsync(context.CancellationToken);
         var filter = FilterOf(wanted.Kind, wanted.Namespace, wanted.Name);
@@ -91,15 +91,15 @@ public sealed partial class ClusterService
         return entry;
     }
 
-    Scope ScopeOf(string kind, string @namespace, string name, bool derived, bool anyKind)
+    Scope ScopeOf(string kind, string @namespace, string name, bool derived)
     {
         if (name.Length > 0 && kind.Length == 0) throw RpcErrors.Invalid($"a kind is required with the name {name}");
         var known = kind.Length == 0 ? null : KindOf(kind);
-        return new Scope(known, known?.Namespaced == false ? "" : @namespace, name, derived || known is not null, anyKind || known is not null);
+        return new Scope(known, known?.Namespaced == false ? "" : @namespace, name, derived || known is not null);
     }
 
     /// <summary>Which objects a look back is about.</summary>
-    sealed record Scope(ResourceDefinition? Kind, string Namespace, string Name, bool Derived, bool AnyKind)
+    sealed record Scope(ResourceDefinition? Kind, string Namespace, string Name, bool Derived)
     {
         public Visibility? Visible { get; init; }
 
@@ -114,7 +114,7 @@ public sealed partial class ClusterService
             && Visible?.Shows(key) != false;
 
         public bool Takes(Resource resource) =>
-            MayTake(resource.Key) && (AnyKind || resource is not Unstructured)
+            MayTake(resource.Key)
             && (Derived || Rollbacks.Rollback.IsUserWritten(resource))
             && Visible?.IsOfEarlierTenant(resource) != true;
     }

@@ -16,7 +16,7 @@ public sealed partial class ClusterService
     {
         if (request.To is null) throw RpcErrors.Invalid("the revision or time to roll back to is required");
         if (request.Namespace.Length == 0 && request.Name.Length == 0) throw RpcErrors.Invalid("name a namespace or an object to roll back");
-        var scope = Authorized(context, ScopeOf(request.Kind, request.Name.Length > 0 && request.Namespace.Length == 0 ? Namespace.Default : request.Namespace, request.Name, derived: true, anyKind: true));
+        var scope = Authorized(context, ScopeOf(request.Kind, request.Name.Length > 0 && request.Namespace.Length == 0 ? Namespace.Default : request.Namespace, request.Name, derived: true));
         RollbackReply reply = new();
         List<string> pinned = [];
         (IReadOnlyList<Rollbacks.Rollback.Step> Steps, Func<Draft, HashSet<ResourceKey>, Rollbacks.Rollback.Decision> Part)? whole = null;
@@ -33,7 +33,7 @@ public sealed partial class ClusterService
             var decision = Rollbacks.Rollback.Decide(then, draft.State, scope.Takes, static () => Guid.NewGuid().ToString(),
                 (past, live) => Pin(past, live, pinned.Add), draft.Now, (scope with { Kind = null, Name = "" }).Takes, isNamed, last);
             pinned.AddRange(decision.Rollouts.Values.SelectMany(each => each.Warnings));
-            reply = new RollbackReply { ToRevision = then.Revision, Objects = { decision.Steps.Select(step => Message(step, request.AnyKind)) }, DataEffects = { decision.Claims.Effects } };
+            reply = new RollbackReply { ToRevision = then.Revision, Objects = { decision.Steps.Select(Message) }, DataEffects = { decision.Claims.Effects } };
             if (!draft.Caller.IsAdministrator && Rollbacks.Rollback.Decide(then, draft.State, (scope with { Visible = null }).Takes, static () => "",
                     (past, live) => Pin(past, live, static _ => { }), draft.Now, isNamed: isNamed, beforeDeletion: last).Steps.Count(Changes) > decision.Steps.Count(Changes))
                 throw new RpcException(new Status(StatusCode.PermissionDenied, $"forbidden: the rollback would change objects that user \"{draft.Caller.Name}\" cannot read; name an object, or choose a later time"));
@@ -80,7 +80,7 @@ public sealed partial class ClusterService
             : $"a {scope.Kind.Singular} is managed by the cluster and can't be rolled back");
     }
 
-    static RolledBackObject Message(Rollbacks.Rollback.Step step, bool anyKind) => new()
+    static RolledBackObject Message(Rollbacks.Rollback.Step step) => new()
     {
         Action = step.Action switch
         {
@@ -89,7 +89,7 @@ public sealed partial class ClusterService
             Rollbacks.Rollback.Action.Deleted => RolledBackObject.Types.Action.Deleted,
             Rollbacks.Rollback.Action.Left => RolledBackObject.Types.Action.Left,
         },
-        Before = !anyKind && step is { Before: Unstructured, After: not null } ? null : step.Before?.ToUserMessage(), // a released client would decode both to compare them
+        Before = step.Before?.ToUserMessage(),
         After = step.After?.ToUserMessage(),
         Warning = step.Because,
     };

@@ -191,7 +191,7 @@ public sealed partial class ClusterService
             ResourceKey? key = null;
             if (operation.OperationCase == TransactOperation.OperationOneofCase.Put)
             {
-                key = ManifestWrites.Put(draft, index, operation.Put.Memory, request.KeepsUnknownFields);
+                key = ManifestWrites.Put(draft, index, operation.Put.Memory);
             }
             else if (operation.Delete is { } gone)
             {

@@ -41,7 +41,7 @@ public static class ManifestWrites
         HashSet<ResourceKey> named = [];
         for (var index = 0; index < objects.Count; index++)
         {
-            if (Put(draft, index, objects[index], isComplete: true) is not { } key)
+            if (Put(draft, index, objects[index]) is not { } key)
                 continue;
             draft.Authorize("get", key); // a plan shows the stored values
             if (!named.Add(key))
@@ -50,16 +50,15 @@ public static class ManifestWrites
     }
 
     /// <summary>Creates an object or replaces it whole.</summary>
-    /// <param name="isComplete">False for a client that may have dropped the fields which it does not know.</param>
     /// <returns>Its key; null if it can't be read.</returns>
-    internal static ResourceKey? Put(Draft draft, int index, ReadOnlyMemory<byte> json, bool isComplete)
+    internal static ResourceKey? Put(Draft draft, int index, ReadOnlyMemory<byte> json)
     {
         if (Read(draft, index, json) is not ({ Resource: var wanted } manifest, _))
             return null;
         var live = draft.State.Find(wanted.Key);
         if (live is not null || !draft.Allows("create", wanted.Key)) // the error must not tell whether it exists
             draft.Authorize("update", wanted.Key);
-        Write(draft, index, wanted, writer => writer.PutManifest(manifest, isComplete));
+        Write(draft, index, wanted, writer => writer.PutManifest(manifest));
         return wanted.Key;
     }
 

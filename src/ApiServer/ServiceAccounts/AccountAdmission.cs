@@ -54,36 +54,21 @@ sealed class AccountAdmission : IAdmissionPlugin
         )
             return write;
         var missing = NotFound(spec);
-
-        // Released manifests ran without the accounts that they named.
-        if (resource.Metadata.Behavior != WorkloadBehavior.Kubernetes)
-            return write with
-            {
-                Warnings =
-                [
-                    .. write.Warnings,
-                    $"{PodIdentity.AccountField}: {missing}; pods that start without it get no API token",
-                ],
-            };
         if (resource is Pod)
             draft.Problems.Add(new(write.Index, Field, missing, ProblemKind.Forbidden) { Key = resource.Key });
-        return write;
+        return draft.Origin == Origin.Orch
+            ? write with
+            {
+                Warnings = [.. write.Warnings, $"{PodIdentity.AccountField}: {missing}; its pods wait for it"],
+            }
+            : write;
     }
 
     public string? RejectControllerPod(ClusterState state, Pod pod) =>
-        pod.Metadata.Behavior == WorkloadBehavior.Kubernetes && TokenMount.LacksAccount(state, pod)
-            ? NotFound(pod.Spec)
-            : null;
+        !pod.IsLegacy() && TokenMount.LacksAccount(state, pod) ? NotFound(pod.Spec) : null;
 
     static string NotFound(PodSpec spec) => $"serviceaccount \"{spec.ServiceAccountName()}\" not found";
 
     static PodSpec? SpecOf(Resource resource) =>
-        resource switch
-        {
-            Pod pod => pod.Spec,
-            DaemonSet set => set.Spec.Template.Spec,
-            Job job => job.Spec.Template.Spec,
-            CronJob cron => cron.Spec.JobTemplate.Spec.Template.Spec,
-            _ => Scale.Of(resource)?.Template.Spec,
-        };
+        resource is ControllerRevision ? null : WorkloadTraits.PodSpecOf(resource);
 }

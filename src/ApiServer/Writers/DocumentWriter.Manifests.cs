@@ -1,13 +1,11 @@
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Decoding;
-using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.ApiServer.Admission;
 using Orchestrator.ApiServer.Documents;
 using Orchestrator.Manifests;
 using Orchestrator.Manifests.Merging;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
-using Orchestrator.Model.Workloads;
 using ManifestApply = Orchestrator.Manifests.Merging.Apply;
 
 namespace Orchestrator.ApiServer.Writers;
@@ -44,20 +42,16 @@ public sealed partial class DocumentWriter
     }
 
     /// <summary>Creates the object or replaces it whole.</summary>
-    /// <param name="isComplete">False for a client that may have dropped the fields which it does not know.</param>
-    internal void PutManifest(ManifestObject manifest, bool isComplete)
+    internal void PutManifest(ManifestObject manifest)
     {
         var live = draft.State.Find(target.Key);
         CheckVersion(live, manifest);
         if (IsCustom(live))
-            WriteCustom(
-                live,
-                isComplete || live is null or Unstructured ? manifest.Written : Completed(manifest.Written, live)
-            );
+            WriteCustom(live, manifest.Written);
         else if (live is null)
-            draft.Steps.Add(new(Index, new Create(WithOwnersBehavior(manifest.Resource))));
+            draft.Steps.Add(new(Index, new Create(manifest.Resource)));
         else
-            draft.Steps.Add(new(Index, new Update(new HiddenFields(isComplete).Restore(manifest.Resource, live))));
+            draft.Steps.Add(new(Index, new Update(HiddenFields.Restore(manifest.Resource, live))));
     }
 
     bool IsCustom(Resource? live) => Kind.Custom is not null || SourceForm.IsIn(live); // the latter has outlived its CRD
@@ -74,30 +68,6 @@ public sealed partial class DocumentWriter
         else
             Replace(document);
     }
-
-    /// <summary>For a custom resource that is stored as a record.</summary>
-    JsonObject Completed(JsonObject written, Resource live)
-    {
-        if (SourceForm.IsIn(live))
-            throw ApiException.BadRequest(
-                $"{live.Key} has fields that this client would drop; upgrade it, or use kubectl"
-            );
-        var sent = _codec.Store(written, null);
-        sent = sent with { Metadata = sent.Metadata with { Finalizers = live.Metadata.Finalizers } };
-        return _codec.Present(new HiddenFields(isComplete: false).Restore(sent, live));
-    }
-
-    /// <summary>A Job that is started by hand behaves like the scheduled ones of its CronJob.</summary>
-    Resource WithOwnersBehavior(Resource wanted) =>
-        wanted is Job
-        && wanted.Metadata.Controller() is { } reference
-        && draft.State.Find(new ResourceKey(CronJob.KindName, wanted.Namespace, reference.Name)) is { } owner
-        && owner.Metadata.Uid == reference.Uid
-            ? wanted with
-            {
-                Metadata = wanted.Metadata with { Behavior = owner.Metadata.Behavior },
-            }
-            : wanted;
 
     void CheckVersion(Resource? live, ManifestObject manifest)
     {

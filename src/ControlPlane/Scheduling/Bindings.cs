@@ -4,7 +4,6 @@ using Orchestrator.Model.Pods;
 using Orchestrator.Model.Scheduling;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
-using Orchestrator.Model.Workloads;
 using Orchestrator.Scheduler;
 
 namespace Orchestrator.ControlPlane.Scheduling;
@@ -46,8 +45,7 @@ public static class Bindings
         var status = Waiting(pod.Status, $"preempting {preempting.Victims.Count} pods of lower priority on {preempting.Node}", now);
         return
         [
-            .. preempting.Victims.Where(victim => victim.FollowsKubernetes())
-                .Select(victim => Disruption.Mark(victim, "PreemptionByScheduler", $"preempted by {pod.Key}", now)),
+            .. preempting.Victims.Select(victim => Disruption.Mark(victim, "PreemptionByScheduler", $"preempted by {pod.Key}", now)),
             .. preempting.Victims.Select(victim => new Delete(victim.Key, victim.Metadata.Uid)),
             new UpdateStatus(pod with { Status = status with { NominatedNodeName = preempting.Node } }),
         ];

@@ -21,8 +21,8 @@ public sealed partial class Foresight
     readonly HashSet<Work> _woken = [];
     readonly Dictionary<Work, DateTimeOffset> _timers = [];
 
-    /// <summary>Each Deployment's own time, which only the steps of its canary move.</summary>
-    readonly Dictionary<Work, DateTimeOffset> _deploymentClocks = [];
+    /// <summary>The own time of each Deployment and Job, which only a canary's steps or a back-off move.</summary>
+    readonly Dictionary<Work, DateTimeOffset> _ownClocks = [];
 
     /// <summary>The Services whose endpoints are followed; null for all.</summary>
     HashSet<ResourceKey>? _services;
@@ -65,7 +65,7 @@ public sealed partial class Foresight
             }
 
             CarryOut(plan);
-            if (plan.NextCheck is { } next && WaitsForTimer(work))
+            if (plan.NextCheck is { } next && WaitsForTimer(work, next))
                 _timers[work] = next;
             else
                 _timers.Remove(work);
@@ -87,19 +87,27 @@ public sealed partial class Foresight
 
     DateTimeOffset TimeOf(Work work) =>
         work.Controller is Controller.Deployments or Controller.Jobs or Controller.CronJobs
-            ? _deploymentClocks.GetValueOrDefault(work, _start)
+            ? _ownClocks.GetValueOrDefault(work, _start)
             : _now;
 
-    bool WaitsForTimer(Work work) =>
+    bool WaitsForTimer(Work work, DateTimeOffset next) =>
         work.Controller switch
         {
-            Controller.Jobs or Controller.CronJobs or Controller.Evictions or Controller.Endpoints => false,
+            Controller.Jobs => BacksOff(new(Job.KindName, work.Namespace, work.Name), next),
+            Controller.CronJobs or Controller.Evictions or Controller.Endpoints => false,
             Controller.Deployments => State
                 .Find<Deployment>(Deployment.KindName, work.Namespace, work.Name)
                 ?.Status.Conditions.Find(DeploymentConditions.Progressing)
                 ?.Reason == DeploymentConditions.CanaryStep,
             _ => true,
         };
+
+    // A Job whose pod the change stops replaces it after a back-off. Its deadline and TTL are no effects of the change.
+    bool BacksOff(ResourceKey key, DateTimeOffset next) =>
+        (State.Find(key), _before.Find(key)) is (Job job, Job before)
+        && job.Status.Failed > before.Status.Failed
+        && !job.IsFinished()
+        && !(job.Spec.ActiveDeadlineSeconds is { } limit && (next - job.Status.StartTime)?.TotalSeconds >= limit);
 
     /// <summary>Moves a clock to the timer that is due first. False when there is none.</summary>
     bool SkipToNextTimer()
@@ -111,8 +119,8 @@ public sealed partial class Foresight
             .ToList();
         if (next is not [var (work, wait), ..])
             return false;
-        if (work is { Controller: Controller.Deployments } canary)
-            _deploymentClocks[canary] = _timers[canary];
+        if (work is { Controller: Controller.Deployments or Controller.Jobs } own)
+            _ownClocks[own] = _timers[own];
         else if (wait > TimeSpan.Zero)
             _now += wait;
         return true;

@@ -26,7 +26,7 @@ sealed class ManifestJson(List<Problem> problems, List<Problem> warnings)
             }
             else if (field is null)
                 AddUndeclared(json, entry, record, path);
-            else if (!IsUnset(entry.Value, field))
+            else if (!IsUnset(entry.Value, field) || AsksForNoClass(entry, record))
                 json[entry.Key] = OfValue(entry.Value, field.Type, below);
         }
 
@@ -115,6 +115,11 @@ sealed class ManifestJson(List<Problem> problems, List<Problem> warnings)
             return [(name, wrong.Message)];
         }
     }
+
+    // Unlike an absent class, an empty one keeps a claim from getting the default.
+    static bool AsksForNoClass(MappingEntry entry, FieldType record) =>
+        entry is { Key: "storageClassName", Value: ScalarNode { Kind: ScalarKind.Text } }
+        && record.Stored.Type == typeof(Model.Storage.PersistentVolumeClaimSpec);
 
     static bool IsUnset(Node value, RecordField field) =>
         value is ScalarNode { Kind: var kind }

@@ -13,9 +13,9 @@ public static partial class OwnKeys
                 [
                     Annotation(
                         "automatic-failover",
-                        "Pod of a StatefulSet",
+                        "StatefulSet, Pod of one",
                         User,
-                        "`true` or `false`; by default on for `orch apply`, off for kubectl",
+                        "`true` or `false`; `orch apply` writes `true`",
                         "The pod is fenced when its node loses its lease, so that it can start elsewhere."
                     ),
                     Annotation(

@@ -12,6 +12,13 @@ public static partial class OwnKeys
                 "orchestrator",
                 [
                     Annotation(
+                        "adopt",
+                        "Pod, ReplicaSet, ControllerRevision",
+                        User,
+                        "`false`",
+                        "No workload adopts this object, whatever its labels."
+                    ),
+                    Annotation(
                         "assets-from",
                         "Pod",
                         User,
@@ -129,6 +136,13 @@ public static partial class OwnKeys
                         User,
                         "a service of its Compose project",
                         "The pod uses the network of that service's pod on its node."
+                    ),
+                    Annotation(
+                        "no-new-privileges",
+                        "workloads, Pod",
+                        User,
+                        "`true` or `false`; `orch apply` writes `true`",
+                        "New pods get `allowPrivilegeEscalation: false` in each container that does not set it."
                     ),
                     Label(
                         "node-dns",

@@ -15,7 +15,7 @@ public static partial class OwnKeys
                         "auto-rollback",
                         "Deployment",
                         User,
-                        "`true` or `false`; by default on for `orch apply`, off for kubectl",
+                        "`true` or `false`; `orch apply` writes `true`",
                         "A failed rollout is rolled back to the last complete revision."
                     ),
                     Annotation(
@@ -64,8 +64,8 @@ public static partial class OwnKeys
                         "content",
                         "Pod",
                         Cluster,
-                        "versions",
-                        "The pod's revision refers to these versions of ConfigMaps and Secrets."
+                        "text",
+                        "It tells apart revisions that differ only in their ConfigMaps and Secrets."
                     ),
                     Annotation(
                         "failed",
@@ -99,7 +99,7 @@ public static partial class OwnKeys
                         "on-config-change",
                         "Deployment, StatefulSet, DaemonSet",
                         User,
-                        "`true` or `false`; by default on for `orch apply`, off for kubectl",
+                        "`true` or `false`; `orch apply` writes `true`",
                         "The pods are replaced when one of their ConfigMaps or Secrets changes."
                     ),
                     Annotation(

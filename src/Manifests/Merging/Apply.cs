@@ -42,6 +42,7 @@ public static class Apply
         if (resource is Service { Spec.IsOnNodes: false } inside && wanted.Resource is Service { Spec.Ports: var said } && said.All(port => port.NodePort is null))
             resource = inside with { Spec = inside.Spec with { Ports = [.. inside.Spec.Ports.Select(port => port with { NodePort = null })] } }; // the cluster gave them, and takes them back
         if (resource is Node { Spec.Taints.Count: > 0 } node) resource = node with { Spec = node.Spec with { Taints = Dated(node.Spec.Taints, (Node)live) } };
+        resource = WithStoredClasses(resource, live);
         resource = Annotated(resource with { Metadata = resource.Metadata with { ResourceVersion = live.Metadata.ResourceVersion } }, written);
 
         if (!OfClaim(resource, live).Any()) resource = WithOwn(resource, live); // else admission has to see the change, to reject it
@@ -61,6 +62,25 @@ public static class Apply
         (string?)live?["metadata"]?["annotations"]?[LastApplied] is not { Length: > 0 } text ? null
         : JsonValues.TryParse(text, out var last) ? last
         : throw ApiException.BadRequest($"the stored annotation {LastApplied} is not valid JSON; remove it and apply again");
+
+    // An empty class matters only when a claim is created, so adding or dropping one changes nothing.
+    static Resource WithStoredClasses(Resource merged, Resource live) => (merged, live) switch
+    {
+        (PersistentVolumeClaim { Spec.StorageClassName: null or "" } claim, PersistentVolumeClaim stored) => claim with { Spec = claim.Spec with { StorageClassName = stored.Spec.StorageClassName } },
+        (Model.Workloads.StatefulSet set, Model.Workloads.StatefulSet stored) => set with
+        {
+            Spec = set.Spec with
+            {
+                VolumeClaimTemplates =
+                [
+                    .. set.Spec.VolumeClaimTemplates.Select((each, i) => (each.Spec.StorageClassName, stored.Spec.VolumeClaimTemplates.ElementAtOrDefault(i)?.Spec.StorageClassName) is (null or "", (null or "") and var kept)
+                        ? each with { Spec = each.Spec with { StorageClassName = kept } }
+                        : each),
+                ],
+            },
+        },
+        _ => merged,
+    };
 
     // A manifest seldom says since when a taint is there, and the cluster has noted it.
     static List<Taint> Dated(IEnumerable<Taint> taints, Node live)

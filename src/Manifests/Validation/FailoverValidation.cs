@@ -8,13 +8,17 @@ namespace Orchestrator.Manifests.Validation;
 static class FailoverValidation
 {
     const string Name = AutomaticFailover.Annotation;
-    const string Misplaced = "has no effect here; put it in spec.template.metadata.annotations of a StatefulSet";
+    const string Misplaced = "has no effect here; put it on a StatefulSet or on its pod template";
 
     public static void Check(Findings findings, Resource resource)
     {
         if (resource is Pod || !WorkloadTraits.IsWorkload(resource))
             return; // a pod has a copy of its template's annotations
-        findings.Require(!resource.Metadata.Annotations.ContainsKey(Name), $"metadata.annotations.{Name}", Misplaced);
+        findings.Require(
+            resource is StatefulSet || !resource.Metadata.Annotations.ContainsKey(Name),
+            $"metadata.annotations.{Name}",
+            Misplaced
+        );
         if (WorkloadTraits.TemplateOf(resource)?.Metadata.Annotations.GetValueOrDefault(Name) is { } value)
             findings.Require(
                 resource is StatefulSet && value is "true" or "false",

@@ -27,7 +27,7 @@ public static class PodUpdateRules
     /// Whether the first release stored the pod. It dropped fields that the pod's manifest may still have.
     /// </summary>
     public static bool MayLackFields(Pod live) =>
-        !live.FollowsKubernetes() && live.Spec.OtherFields is null && AddedSettings.Of(live.Spec).Length == 0;
+        live.IsLegacy() && live.Spec.OtherFields is null && AddedSettings.Of(live.Spec).Length == 0;
 
     internal static IReadOnlyList<(string Path, ErrorMessage Message)> Check(
         Pod after,

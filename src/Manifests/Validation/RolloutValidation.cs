@@ -3,7 +3,7 @@ using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Manifests.Validation;
 
-/// <summary>Checks the annotation that turns rollouts on configuration changes off, so that it is never ignored.</summary>
+/// <summary>Checks a workload's settings, so that none is ignored.</summary>
 static class RolloutValidation
 {
     const string Name = RolloutAnnotations.OnConfigChange;
@@ -14,12 +14,15 @@ static class RolloutValidation
             return; // it has a copy of its Deployment's annotations
         if (resource is not (Deployment or StatefulSet or DaemonSet))
             Misplaced(findings, "metadata", resource.Metadata);
-        else if (resource.Metadata.Annotations.TryGetValue(Name, out var value))
-            findings.Require(
-                value is "true" or "false",
-                $"metadata.annotations.{Name}",
-                $"must be \"true\" or \"false\", not \"{value}\""
-            );
+        foreach (var name in WorkloadSettings.Of(resource))
+        {
+            if (resource.Metadata.Annotations.TryGetValue(name, out var value))
+                findings.Require(
+                    value is "true" or "false",
+                    $"metadata.annotations.{name}",
+                    $"must be \"true\" or \"false\", not \"{value}\""
+                );
+        }
     }
 
     public static void Misplaced(Findings findings, string path, ObjectMeta metadata) =>

@@ -79,7 +79,7 @@ static class UpdateRules
                 ModelJson.Same(live.PodSelector(), (live with { Spec = spec }).PodSelector())
             ),
         ];
-        foreach (var field in fields.Where(each => !each.IsSame && (each.WasSet || live.FollowsKubernetes())))
+        foreach (var field in fields.Where(each => !each.IsSame && (each.WasSet || !live.IsLegacy())))
             yield return field.Name;
     }
 
@@ -106,7 +106,7 @@ static class UpdateRules
 
     /// <summary>Release 0.1 may have stored it, and dropped fields that its manifest still has.</summary>
     static bool MayLackFields(Job live) =>
-        !live.FollowsKubernetes()
+        live.IsLegacy()
         && ModelJson.Encode(live.Spec.Template).Length == ModelJson.EncodeDeclared(live.Spec.Template).Length;
 
     static PodTemplate WithoutPlacement(PodTemplate template) =>

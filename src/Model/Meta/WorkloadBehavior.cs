@@ -1,8 +1,8 @@
 namespace Orchestrator.Model.Meta;
 
-/// <summary>Whose defaults a workload and its pods follow. An object without one follows those of <c>orch apply</c>.</summary>
+/// <summary>Tells a workload or pod from a legacy one, which has none. See <c>WorkloadSettings</c>.</summary>
 public enum WorkloadBehavior
 {
-    /// <summary>Created through the Kubernetes API, or by a workload that was.</summary>
+    /// <summary>It behaves as in Kubernetes, apart from the settings that it has.</summary>
     Kubernetes,
 }

@@ -40,8 +40,8 @@ public static class QuotaUsage
             ? Amount(state, resource, name)
             : default;
 
-    /// <summary>A pod of <c>orch apply</c> is always admitted, and waits for room in the quota to get a node.</summary>
-    public static bool IsChargedWhenPlaced(Pod pod) => !pod.FollowsKubernetes();
+    /// <summary>A legacy pod was admitted without a charge, and waits for room in the quota to get a node.</summary>
+    public static bool IsChargedWhenPlaced(Pod pod) => pod.IsLegacy();
 
     /// <summary>What an object takes of a name, whatever its scope and phase.</summary>
     public static Quantity Amount(ClusterState state, Resource resource, string name) =>

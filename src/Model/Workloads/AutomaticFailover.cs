@@ -6,26 +6,18 @@ namespace Orchestrator.Model.Workloads;
 /// <summary>Whether a StatefulSet's pods are fenced on a node that loses its lease, so that they can start elsewhere.</summary>
 public static class AutomaticFailover
 {
-    /// <summary>"true" or "false". It is on the pod template, so that a change replaces the pods: a fence is set at their start.</summary>
+    /// <summary>"true" or "false". A fence is set at a pod's start, so the set's applies to new pods, and its template's replaces them.</summary>
     public const string Annotation = "node.orchestrator/automatic-failover";
 
     /// <summary>
-    /// Tells sets of the Kubernetes API from those that 0.2 stored, which keep their fences. The server owns it, and
-    /// hides it from that API: operators replace a set whose annotations differ from theirs.
+    /// Tells sets without the annotation from those that 0.2 stored, which keep their fences. The server owns it, and
+    /// hides it from the Kubernetes API: operators replace a set whose annotations differ from theirs.
     /// </summary>
     public const string OptInMarker = "node.orchestrator/failover-is-opt-in";
 
-    public static bool IsOptIn(Resource set) =>
-        set.FollowsKubernetes() && set.Metadata.Annotations.ContainsKey(OptInMarker);
+    public static bool IsOptIn(Resource set) => !set.IsLegacy() && set.Metadata.Annotations.ContainsKey(OptInMarker);
 
-    public static Resource AsOptIn(Resource set) =>
-        set with
-        {
-            Metadata = set.Metadata with
-            {
-                Annotations = new Dictionary<string, string>(set.Metadata.Annotations) { [OptInMarker] = "true" },
-            },
-        };
+    public static Resource AsOptIn(Resource set) => WorkloadSettings.With(set, OptInMarker, true);
 
     /// <summary>A claim ties a pod to its node, unless other nodes reach its volumes. So does an iSCSI LUN.</summary>
     public static bool IsPinned(Pod pod, bool hasMovableVolumes) =>
@@ -41,5 +33,8 @@ public static class AutomaticFailover
             is not { TolerationSeconds: null };
 
     public static bool IsOn(StatefulSet set, PodTemplate template) =>
-        template.Metadata.Annotations.TryGetValue(Annotation, out var value) ? value == "true" : !IsOptIn(set);
+        template.Metadata.Annotations.TryGetValue(Annotation, out var value)
+        || set.Metadata.Annotations.TryGetValue(Annotation, out value)
+            ? value == "true"
+            : !IsOptIn(set);
 }

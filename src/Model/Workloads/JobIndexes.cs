@@ -33,15 +33,12 @@ public static class JobIndexes
     }
 
     /// <summary>Null for none.</summary>
-    /// <param name="pairsAsRanges">
-    /// True writes <c>0-1</c> as the first release did; Kubernetes writes <c>0,1</c>.
-    /// </param>
-    public static string? Write(SortedSet<int> all, bool pairsAsRanges = false)
+    public static string? Write(SortedSet<int> all)
     {
         var ranges = all.Index()
             .GroupBy(each => each.Item - each.Index, each => each.Item)
             .Select(run =>
-                run.Count() < (pairsAsRanges ? 2 : 3)
+                run.Count() < 3
                     ? string.Join(',', run)
                     : string.Create(CultureInfo.InvariantCulture, $"{run.First()}-{run.Last()}")
             );

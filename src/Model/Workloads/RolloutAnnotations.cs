@@ -13,7 +13,7 @@ public static class RolloutAnnotations
     public const string RestartedAt = "kubectl.kubernetes.io/restartedAt";
 
     /// <summary>
-    /// On a deployment: <c>"false"</c> leaves a rollout that fails where it stands, as upstream does. Otherwise, when it makes no progress within progressDeadlineSeconds or its pods
+    /// On a deployment: with <c>"true"</c>, when a rollout makes no progress within progressDeadlineSeconds or its pods
     /// crash again and again, the last revision that was once complete takes its place. The deployment's own spec stays as it was written, so that nothing that is applied again fights with it:
     /// another template begins the next try.
     /// </summary>
@@ -37,7 +37,7 @@ public static class RolloutAnnotations
     /// </summary>
     public const string MonitorRoutes = "rollout.orchestrator/monitor-routes";
 
-    /// <summary>On the template of a revision: the versions of the ConfigMaps and Secrets that its pods refer to.</summary>
+    /// <summary>On the template of a revision that a config change has superseded. In a legacy revision: the versions of its ConfigMaps and Secrets.</summary>
     public const string Content = "rollout.orchestrator/content";
 
     /// <summary>On a ReplicaSet or ControllerRevision: a hash of the ConfigMap and Secret values that its pods read. Removed when one of them changes.</summary>
@@ -46,14 +46,11 @@ public static class RolloutAnnotations
     /// <summary>On a Deployment, StatefulSet or DaemonSet: <c>"false"</c> keeps its pods running when a ConfigMap or Secret changes, and <c>"true"</c> replaces them.</summary>
     public const string OnConfigChange = "rollout.orchestrator/on-config-change";
 
-    public static bool RollsOnConfigChange(Meta.Resource workload) => IsOn(workload, OnConfigChange);
+    public static bool RollsOnConfigChange(Meta.Resource workload) => WorkloadSettings.IsOn(workload, OnConfigChange);
 
     public static long RevisionOf(Meta.Resource resource) => long.TryParse(resource.Metadata.Annotations.GetValueOrDefault(Revision), out var revision) ? revision : 0;
 
-    public static bool RollsBack(Deployment deployment) => IsOn(deployment, AutoRollback);
-
-    // Workloads of orch apply opt out, and those of the Kubernetes API opt in.
-    static bool IsOn(Meta.Resource workload, string annotation) => workload.Metadata.Annotations.GetValueOrDefault(annotation) is var value && workload.FollowsKubernetes() ? value == "true" : value != "false";
+    public static bool RollsBack(Deployment deployment) => WorkloadSettings.IsOn(deployment, AutoRollback);
 }
 
 /// <summary>The types of a deployment's conditions, and the reasons that programs look for. Source: Kubernetes, pkg/controller/deployment/util.</summary>
@@ -76,9 +73,9 @@ public static class DeploymentConditions
     /// <summary>Not upstream's: the newest revision gets a share of the requests, and it is not over yet.</summary>
     public const string CanaryStep = "CanaryStep";
 
-    /// <summary>Not upstream's: the newest revision's pods crash again and again.</summary>
+    /// <summary>The cause of a rollback: the newest revision's pods crash again and again.</summary>
     public const string PodsCrash = "PodsCrash";
 
-    /// <summary>Not upstream's: the error rate of the monitored routes has jumped since the newest revision began to serve.</summary>
+    /// <summary>The cause of a rollback: the error rate of the monitored routes has jumped since the newest revision began to serve.</summary>
     public const string RequestsFail = "RequestsFail";
 }

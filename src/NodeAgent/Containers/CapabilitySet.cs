@@ -4,7 +4,7 @@ using Orchestrator.Model.Pods;
 namespace Orchestrator.NodeAgent.Containers;
 
 /// <summary>
-/// The capabilities of a container's process (capabilities(7)): Podman's eleven, changed by the security context.
+/// The capabilities of a container's process (capabilities(7)): containerd's, changed by the security context.
 /// Inheritable and ambient stay empty, whatever is asked (CVE-2022-29162).
 /// </summary>
 static class CapabilitySet
@@ -12,32 +12,29 @@ static class CapabilitySet
     const string All = "ALL";
     const string Prefix = "CAP_";
 
-    static readonly string[] Defaults =
-        ["CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "NET_BIND_SERVICE", "SETFCAP", "SETGID", "SETPCAP", "SETUID", "SYS_CHROOT"];
-
     /// <summary>
     /// What Docker and containerd give, but for NET_RAW: with it a pod could forge packets past NetworkPolicies.
     /// </summary>
-    static readonly string[] EngineDefaults = [.. Defaults, "AUDIT_WRITE", "MKNOD"];
+    static readonly string[] Defaults =
+        ["AUDIT_WRITE", "CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "MKNOD", "NET_BIND_SERVICE", "SETFCAP", "SETGID", "SETPCAP", "SETUID", "SYS_CHROOT"];
 
     /// <summary>The names without CAP_, sorted.</summary>
     /// <exception cref="ArgumentException">A name is no capability.</exception>
-    public static IReadOnlyList<string> Of(SecurityContext? context, bool asKubernetes = false, bool asDocker = false)
+    public static IReadOnlyList<string> Of(SecurityContext? context)
     {
         List<string> add = [.. (context?.Capabilities?.Add ?? []).Select(Read)], drop = [.. (context?.Capabilities?.Drop ?? []).Select(Read)];
         // What is said of all comes before what is said of one, and taking away after adding, as under containerd.
         var begun =
             drop.Contains(All) ? []
             : add.Contains(All) ? Available()
-            : asKubernetes || asDocker ? EngineDefaults
             : Defaults;
         var set = context?.Privileged == true ? Available() : begun.Union(add).Except([All, .. drop]);
         return [.. set.Order(StringComparer.Ordinal)];
     }
 
-    public static JsonObject Json(SecurityContext? context, uint uid, bool asKubernetes = false, bool asDocker = false)
+    public static JsonObject Json(SecurityContext? context, uint uid)
     {
-        var names = Of(context, asKubernetes, asDocker).Select(name => Prefix + name);
+        var names = Of(context).Select(name => Prefix + name);
         // A process that is not root has none in effect; a set-uid program may still get at the bounding set.
         return new JsonObject
         {
@@ -45,9 +42,7 @@ static class CapabilitySet
             ["effective"] = OciConfig.Texts(uid == 0 ? names : []),
             // The exec clears these for such a process, but without them no_new_privs would void its program's file
             // capabilities.
-            ["permitted"] = OciConfig.Texts(
-                uid == 0 || asKubernetes || context?.Capabilities?.Add.Count > 0 ? names : []
-            ),
+            ["permitted"] = OciConfig.Texts(names),
             ["inheritable"] = new JsonArray(),
             ["ambient"] = new JsonArray(),
         };

@@ -1,6 +1,5 @@
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Services;
-using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.NodeAgent.Containers;
 
@@ -46,17 +45,12 @@ static class ContainerProcess
                 all[pair[..equals]] = pair[(equals + 1)..];
         }
 
-        // The kubelet does not know the image's variables. Pods of `orch apply` have always been able to refer to them.
-        var asKubelet = place.Pod.FollowsKubernetes();
-        var known = asKubelet ? [] : all;
-        VariableScope scope = new(known, asKubelet);
+        // As for the kubelet, the image's variables can't be referred to.
+        Dictionary<string, string> known = [];
+        VariableScope scope = new(known);
         var api = KubernetesService.Find(place.Content.Contents.Find)?.Spec.ClusterIp;
-        foreach (var (name, value) in ServiceLinks.For(place.Pod, place.Container, place.Services))
-        {
-            if (place.Pod.Spec.EnableServiceLinks == true || !known.ContainsKey(name)) // unasked, it overrides nothing
-                known[name] = value;
-        }
-
+        foreach (var (name, value) in ServiceLinks.For(place.Pod, place.Services))
+            known[name] = value;
         foreach (var (name, value) in api is null ? [] : KubernetesService.Variables(api))
             known[name] = value;
         foreach (var (name, value) in place.Content.VariablesFrom(place.Container))
@@ -68,7 +62,7 @@ static class ContainerProcess
                 known[variable.Name] = variable.ValueFrom is null ? scope.Expand(value) : scope.Counted(value);
         }
 
-        foreach (var (name, value) in known.ToList())
+        foreach (var (name, value) in known)
             all[name] = value;
         return (all, scope);
     }

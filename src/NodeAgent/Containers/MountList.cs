@@ -16,8 +16,7 @@ static class MountList
         IReadOnlyList<ContainerMount> mounts,
         string sharedMemory,
         bool privileged,
-        bool mapsIds,
-        bool allowsSetuid
+        bool mapsIds
     )
     {
         var sysAccess = privileged ? "rw" : "ro";
@@ -55,7 +54,7 @@ static class MountList
             List<string> options = ["rbind", PropagationOf(mount.Propagation), mount.ReadOnly ? "ro" : "rw", .. mount.Options];
             if (mount.IsRecursivelyReadOnly) options.Add("rro");
             // Neither is for a root of the pod's own: mapped, it would own what the node's root does.
-            if (mapsIds || !allowsSetuid) options.Add("nosuid");
+            if (mapsIds) options.Add("nosuid");
             if (mapsIds || !(privileged || mount.IsHostPath)) options.Add("nodev");
             return Mount(mount.Destination, "bind", mount.Source, [.. options, .. mount.HasMappedOwners ? [] : mapped]);
         }

@@ -104,12 +104,7 @@ static class OciConfig
                 ["args"] = Texts([.. place.Init, .. ContainerProcess.Arguments(place, scope)]),
                 ["env"] = Texts(environment.Select(pair => $"{pair.Key}={pair.Value}")),
                 ["cwd"] = ContainerProcess.WorkingDirectory(place),
-                ["capabilities"] = CapabilitySet.Json(
-                    place.Container.SecurityContext,
-                    user.Uid,
-                    place.Pod.FollowsKubernetes(),
-                    place.Pod.FollowsDocker()
-                ),
+                ["capabilities"] = CapabilitySet.Json(place.Container.SecurityContext, user.Uid),
                 ["oomScoreAdj"] = OomScore(place),
                 ["rlimits"] = ResourceLimits.OfProcess(privileged, limits.Ulimits),
                 ["noNewPrivileges"] = NoNewPrivileges(place),
@@ -119,8 +114,7 @@ static class OciConfig
                 place.Mounts,
                 place.SharedMemory,
                 privileged,
-                mapsIds: place.UserNamespace is not null,
-                allowsSetuid: place.Pod.FollowsKubernetes()
+                mapsIds: place.UserNamespace is not null
             ),
             ["annotations"] = new JsonObject
             {
@@ -145,7 +139,7 @@ static class OciConfig
         place.LeastOomScore, Quality.OutOfMemoryScore(place.Pod.Spec, place.Container, place.Content.Allocatable.GetValueOrDefault(ResourceNames.Memory)));
 
     public static bool NoNewPrivileges(ContainerPlace place) => place.Container.SecurityContext?.Privileged != true
-        && !(place.Container.SecurityContext?.AllowPrivilegeEscalation ?? WorkloadTraits.AllowsPrivilegeEscalation(place.Pod));
+        && !(place.Container.SecurityContext?.AllowPrivilegeEscalation ?? !place.Pod.IsLegacy());
 
     public static JsonArray Namespaces(ContainerPlace place)
     {

@@ -1,8 +1,5 @@
 using Orchestrator.Contracts.Native;
 using Orchestrator.Model.Pods;
-using Orchestrator.Model.Policies;
-using Orchestrator.Model.Services;
-using Orchestrator.Model.Workloads;
 using Orchestrator.NodeAgent.Contents;
 
 namespace Orchestrator.NodeAgent.Containers;
@@ -81,13 +78,12 @@ static class SecurityModules
     /// <param name="isEnabled">Whether the node has AppArmor.</param>
     public static string? AppArmorProfileOf(Pod pod, Container container, bool isEnabled)
     {
-        // The first release ran pods with the annotation unconfined, and a node without AppArmor must go on running
-        // them.
-        var annotated =
-            (isEnabled || pod.FollowsKubernetes())
-            && pod.Metadata.Annotations.TryGetValue(AppArmorProfile.AnnotationPrefix + container.Name, out var text)
-                ? AppArmorProfile.Parse(text)
-                : null;
+        var annotated = pod.Metadata.Annotations.TryGetValue(
+            AppArmorProfile.AnnotationPrefix + container.Name,
+            out var text
+        )
+            ? AppArmorProfile.Parse(text)
+            : null;
         var asked = container.SecurityContext?.AppArmorProfile
             ?? annotated
             ?? pod.Spec.SecurityContext?.AppArmorProfile;
@@ -99,14 +95,7 @@ static class SecurityModules
             );
         if (asked?.Type == AppArmorProfileType.Localhost)
             return asked.LocalhostProfile;
-        // Other pods of `orch apply` have always run without a profile, and may rely on mounting.
-        var isConfined =
-            pod.FollowsKubernetes()
-            || pod.Metadata.Labels.ContainsKey(ComposeNetworks.ServiceLabel)
-            || PodEgress.Of(pod) is not null;
-        return isEnabled && container.SecurityContext?.Privileged != true && (asked is not null || isConfined)
-            ? DefaultProfile
-            : null;
+        return isEnabled && container.SecurityContext?.Privileged != true ? DefaultProfile : null;
     }
 
     public static bool HasSeLinux() => File.Exists("/sys/fs/selinux/enforce");

@@ -6,10 +6,7 @@ namespace Orchestrator.NodeAgent.Containers;
 /// <summary>
 /// The variables that <c>$(NAME)</c> can refer to. Source: Kubernetes, "Define Dependent Environment Variables".
 /// </summary>
-/// <param name="AsKubelet">
-/// An unknown reference stays as it is up to its first parenthesis, with any reference inside it.
-/// </param>
-sealed record VariableScope(IReadOnlyDictionary<string, string> Known, bool AsKubelet = false)
+sealed record VariableScope(IReadOnlyDictionary<string, string> Known)
 {
     /// <summary>What execve(2) takes at most: of one string, and of all arguments and variables.</summary>
     const int MaxLength = 128 << 10,
@@ -36,7 +33,7 @@ sealed record VariableScope(IReadOnlyDictionary<string, string> Known, bool AsKu
             {
                 result.Append(text[i++]);
             }
-            else if (end > 0 && (value is not null || AsKubelet))
+            else if (end > 0) // an unknown reference stays, with any reference inside it
             {
                 result.Append(value is null ? rest[..(end + 1)] : value);
                 i += end;

@@ -1,6 +1,5 @@
 using System.Text;
 using Orchestrator.Model.Configuration;
-using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Values;
 
@@ -89,11 +88,9 @@ sealed record PodContent(Pod Pod, IReadOnlyList<string> PodIps, string HostIp, C
         _ => null,
     };
 
-    /// <summary>A pod of `orch apply` starts without a token, as it did under the release that had none.</summary>
     IEnumerable<ContentFile> TokenFile(TokenProjection token, int mode) =>
         !token.HasSafePath ? throw new IOException($"token path \"{token.Path}\" must be relative and without ..")
         : token.Token.Length > 0 ? [new ContentFile(token.Path, Encoding.ASCII.GetBytes(token.Token), mode)]
-        : Pod.Metadata.Behavior != WorkloadBehavior.Kubernetes ? []
         : throw new MissingContentException($"serviceaccount \"{Pod.Spec.ServiceAccountName()}\" not found");
 
     IEnumerable<ContentFile> Keys(string kind, string name, IReadOnlyList<KeyToPath> items, bool optional, int mode)

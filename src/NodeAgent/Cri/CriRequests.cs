@@ -1,5 +1,4 @@
 using Orchestrator.Model.Pods;
-using Orchestrator.Model.Workloads;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Contents;
 using Orchestrator.NodeAgent.Cri.Protocol;
@@ -117,14 +116,7 @@ static class CriRequests
         return new()
         {
             Privileged = context?.Privileged == true,
-            Capabilities = new()
-            {
-                DropCapabilities = { "ALL" },
-                AddCapabilities =
-                {
-                    CapabilitySet.Of(context, place.Pod.FollowsKubernetes(), place.Pod.FollowsDocker()),
-                },
-            },
+            Capabilities = new() { DropCapabilities = { "ALL" }, AddCapabilities = { CapabilitySet.Of(context) } },
             NamespaceOptions = Namespaces(place.Pod.Spec, pidTarget),
             RunAsUser = new() { Value = user.Uid },
             RunAsGroup = new() { Value = user.Gid },

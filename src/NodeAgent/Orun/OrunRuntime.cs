@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Native;
 using Orchestrator.Model.Pods;
-using Orchestrator.Model.Workloads;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Images;
 using Orchestrator.NodeAgent.Machine;
@@ -97,7 +96,7 @@ sealed class OrunRuntime(NodeAgentOptions options, PodPlaces places, TimeProvide
             Stdin = place.Container.Stdin,
             Signal = container.StopSignal,
             Runtime = _handlers.Of(uid)?.Program,
-            ExactLogEnd = place.Pod.FollowsKubernetes(),
+            ExactLogEnd = true,
         };
         await ShimOf(id).CreateAsync(create, cancel);
     }

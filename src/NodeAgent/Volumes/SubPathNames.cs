@@ -39,7 +39,7 @@ static partial class SubPathNames
         {
             if (variable.Groups["name"] is { Success: true, Value: var name } && !scope.Known.ContainsKey(name))
                 throw new MissingContentException($"subPathExpr \"{text}\": undefined variable {name}");
-            if (scope.AsKubelet && scope.Known.GetValueOrDefault(variable.Groups["name"].Value) == "")
+            if (scope.Known.GetValueOrDefault(variable.Groups["name"].Value) == "")
                 throw new MissingContentException(
                     $"subPathExpr \"{text}\": missing value for {variable.Groups["name"]}"
                 );

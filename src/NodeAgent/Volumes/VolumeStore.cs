@@ -4,7 +4,6 @@ using Microsoft.Extensions.Logging;
 using Orchestrator.Contracts.Native;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Storage;
-using Orchestrator.Model.Workloads;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Contents;
 using Orchestrator.NodeAgent.Syscalls;
@@ -40,7 +39,7 @@ sealed class VolumeStore(string directory, string claims, string evictionHard = 
         {
             var path = PathOf(podUid, volume.Name);
             if (volume.EmptyDir is { } empty)
-                MakeEmpty(path, empty, GroupOf(pod), noSwap: pod.FollowsKubernetes());
+                MakeEmpty(path, empty, GroupOf(pod));
             else if (volume.HostPath is { } host)
                 HostPaths.Check(host, volume.Name);
             else if (pod.ClaimOf(volume) is { } claim)
@@ -84,7 +83,7 @@ sealed class VolumeStore(string directory, string claims, string evictionHard = 
             {
                 var place = Path.Combine(_directory, podUid, Parts, string.Create(CultureInfo.InvariantCulture, $"{container.Name}-{i}"));
                 source = SubPaths.Bind(source, part, place,
-                    isReadOnly ? MissingSubPath.Fail : WhenMissing(pod, volume));
+                    isReadOnly ? MissingSubPath.Fail : WhenMissing(volume));
             }
 
             var propagation = mount.MountPropagation ?? MountPropagation.None;
@@ -116,14 +115,10 @@ sealed class VolumeStore(string directory, string claims, string evictionHard = 
         return mounts;
     }
 
-    // The kubelet makes a directory in every case. For a mistyped key of a ConfigMap an error helps more, where it is
-    // allowed.
-    static MissingSubPath WhenMissing(Pod pod, Volume volume) =>
+    static MissingSubPath WhenMissing(Volume volume) =>
         volume.PersistentVolumeClaim?.ReadOnly == true ? MissingSubPath.Fail
         : !PodContent.IsIn(volume) ? MissingSubPath.Create
-        : pod.FollowsKubernetes() || volume.ConfigMap?.Optional == true || volume.Secret?.Optional == true
-            ? MissingSubPath.ShowEmpty
-        : MissingSubPath.Fail;
+        : MissingSubPath.ShowEmpty;
 
     /// <summary>The volumes of a pod's claims, but for hostPath and external ones, which are neither guarded nor measured.</summary>
     /// <exception cref="MissingContentException">A claim has no volume here.</exception>
@@ -192,7 +187,7 @@ sealed class VolumeStore(string directory, string claims, string evictionHard = 
             Ownership.Give(
                 path,
                 group,
-                always: policy == FsGroupChangePolicy.Always || (policy is null && content.Pod.FollowsKubernetes()),
+                always: policy != FsGroupChangePolicy.OnRootMismatch,
                 log
             );
     }
@@ -206,7 +201,7 @@ sealed class VolumeStore(string directory, string claims, string evictionHard = 
         ContentDirectory.Write(path, files, GroupOf(content.Pod));
     }
 
-    static void MakeEmpty(string path, EmptyDirVolume volume, uint? group, bool noSwap)
+    static void MakeEmpty(string path, EmptyDirVolume volume, uint? group)
     {
         if (volume.Medium is not (null or "" or Memory))
             throw new NotSupportedException($"emptyDir medium {volume.Medium} is not supported; use Memory or none");
@@ -214,7 +209,7 @@ sealed class VolumeStore(string directory, string claims, string evictionHard = 
             return;
         MakeDirectory(path);
         if (volume.Medium == Memory)
-            MountMemory(path, volume.SizeLimit is { } size ? $"mode=1777,size={size.Units}" : "mode=1777", noSwap);
+            MountMemory(path, volume.SizeLimit is { } size ? $"mode=1777,size={size.Units}" : "mode=1777", noSwap: true);
         if (group is { } gid)
             Ownership.Give(path, gid);
     }

@@ -19,7 +19,7 @@ public static class DaemonSetReconciler
         var pods = state.ControlledBy<Pod>(Pod.KindName, set).ToList();
         var inUse = pods.Select(TemplateRevisions.NameOn).OfType<string>().ToHashSet(StringComparer.Ordinal);
         var revisions = TemplateRevisions.Of(state, set, set.Spec.Template, set.Spec.RevisionHistoryLimit, inUse, ids);
-        if (RevisionRename.Of(set, revisions, pods) is { } rename) return rename;
+        if (RevisionRename.Of(revisions, pods) is { } rename) return rename;
         var byNode = pods.ToLookup(pod => NodeOf(pod) ?? "", StringComparer.Ordinal);
         var nodes = state.All<Node>(Node.KindName).Where(node => Fits(set, node, static taint => taint.Effect != TaintEffect.PreferNoSchedule)).ToList();
         var skipped = SkippedNodes.Of(state, set, nodes);
@@ -36,7 +36,7 @@ public static class DaemonSetReconciler
             else if (pod.IsTerminal()) Remove(pod, $"has ended: {pod.Status.Reason ?? pod.Status.Phase.ToString()}");
             else if (NodeOf(pod) is not { } on || !keeping.Contains(on)) Remove(pod, "is on a node that it should not run on");
             else if (pod.Spec.NodeName is null && skipped.Names.Contains(on)) Remove(pod, "is for a node that can't run its image");
-            else if (set.FollowsKubernetes() && byNode[on].Any(other => Precedes(other, pod)))
+            else if (byNode[on].Any(other => Precedes(other, pod)))
                 Remove(pod, "is a second pod of its revision on its node");
         }
 

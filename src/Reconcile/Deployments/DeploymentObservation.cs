@@ -18,7 +18,7 @@ sealed record DeploymentObservation(DeploymentStatus Status, bool IsComplete, Da
         var available = sets.Sum(set => set.Status.AvailableReplicas);
         var updated = revisions.Newest?.Status.Replicas ?? 0;
         var allowed = deployment.Spec.Strategy.RollingUpdate?.MaxUnavailable?.CountOf(wanted, roundUp: false) ?? wanted / 4;
-        if (deployment.FollowsKubernetes() && deployment.Spec.Strategy.Type == DeploymentStrategyType.Recreate) allowed = 0;
+        if (deployment.Spec.Strategy.Type == DeploymentStrategyType.Recreate) allowed = 0;
         var enough = available >= wanted - allowed;
         var complete = revisions.Newest is not null && !revisions.IsRolledBack && updated == wanted && replicas == wanted && available == wanted;
         var counted = new DeploymentStatus
@@ -72,7 +72,7 @@ sealed record DeploymentObservation(DeploymentStatus Status, bool IsComplete, Da
             _ when revisions.Newest is null => (ConditionStatus.True, DeploymentConditions.Created, $"revision {revisions.Number} is new"),
             _ when revisions.Begins => (ConditionStatus.True, DeploymentConditions.Found, $"{revisions.Newest.Name} is reused as revision {revisions.Number}"),
             _ when Revisions.IsSettled(deployment, revisions.Newest, revisions.Others) => (ConditionStatus.True, DeploymentConditions.Complete, $"{revisions.Newest.Name} has all its replicas"),
-            _ when revisions.IsRolledBack => (ConditionStatus.False, FailureReason(deployment, revisions), RolledBack(deployment, revisions)),
+            _ when revisions.IsRolledBack => (ConditionStatus.False, DeploymentConditions.DeadlineExceeded, RolledBack(deployment, revisions)), // kubectl and kstatus know no other reason
             _ when trial?.Serves is true => (ConditionStatus.True, DeploymentConditions.CanaryStep, trial.Message(revisions.Newest.Name)),
             _ when before?.Reason == DeploymentConditions.Paused => (ConditionStatus.True, DeploymentConditions.Resumed, said),
             _ when moved => (ConditionStatus.True, DeploymentConditions.Updated, said),
@@ -98,9 +98,6 @@ sealed record DeploymentObservation(DeploymentStatus Status, bool IsComplete, Da
         || after.Replicas - after.UpdatedReplicas < before.Replicas - before.UpdatedReplicas
         || after.ReadyReplicas > before.ReadyReplicas
         || after.AvailableReplicas > before.AvailableReplicas;
-
-    // kubectl and kstatus know no other reason for a failed rollout, and would go on waiting.
-    static string FailureReason(Deployment deployment, Revisions revisions) => deployment.FollowsKubernetes() ? DeploymentConditions.DeadlineExceeded : revisions.Failure!; // a rollback has a cause
 
     static string RolledBack(Deployment deployment, Revisions revisions)
     {

@@ -135,6 +135,7 @@ public static class DeploymentReconciler
                 Labels = TemplateHash.With(template.Metadata.Labels, hash),
                 Annotations = content.WithNewDigest(notes),
                 OwnerReferences = [Owners.ReferenceTo(deployment)],
+                Behavior = deployment.Metadata.Behavior,
             },
             Spec = new ReplicaSetSpec
             {

@@ -13,11 +13,10 @@ namespace Orchestrator.Reconcile.Deployments;
 static class KubectlUndo
 {
     /// <summary>Null if there is nothing to remove.</summary>
-    public static Plan? CleanUp(ClusterState state, Deployment deployment, IEnumerable<ReplicaSet> sets)
+    public static Plan? CleanUp(ClusterState state, Deployment deployment, List<ReplicaSet> sets)
     {
         var (annotations, template) = (deployment.Metadata.Annotations, deployment.Spec.Template);
-        var isMarked =
-            deployment.FollowsKubernetes() && template.Metadata.Annotations.ContainsKey(RolloutAnnotations.Content);
+        var isMarked = template.Metadata.Annotations.ContainsKey(RolloutAnnotations.Content);
         if (!isMarked && !annotations.Keys.Any(UpstreamReplicaSets.IsProgress))
             return null;
         if (deployment.Metadata.DeletionTimestamp is not null)
@@ -31,20 +30,20 @@ static class KubectlUndo
             },
             Spec = deployment.Spec with
             {
-                Template = deployment.FollowsKubernetes()
-                    ? CanonicalTemplate.AsWritten(template)
-                    : Original(template, sets) ?? template,
+                Template = Original(template, sets) ?? CanonicalTemplate.AsWritten(template),
             },
         };
         return new Plan([new Update(cleaned)], "removes what kubectl rollout undo copied from a ReplicaSet");
     }
 
     /// <summary>
-    /// The stored template that kubectl has copied. The copy has sorted keys and the defaults that the API shows, and so
-    /// another hash.
+    /// The stored template that kubectl has copied. The copy has the defaults that the API shows, which
+    /// <c>orch</c> does not store, and would make another revision.
     /// </summary>
-    static PodTemplate? Original(PodTemplate copy, IEnumerable<ReplicaSet> sets)
+    static PodTemplate? Original(PodTemplate copy, List<ReplicaSet> sets)
     {
+        if (sets.Exists(set => CanonicalTemplate.Same(set.Spec.Template, copy)))
+            return null;
         var shown = JsonElement.Parse(ModelJson.EncodeDeclared(CanonicalTemplate.AsWritten(copy)));
         return sets.OrderByDescending(RolloutAnnotations.RevisionOf)
             .Select(set => CanonicalTemplate.AsWritten(set.Spec.Template))

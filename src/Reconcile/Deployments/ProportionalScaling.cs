@@ -15,8 +15,7 @@ static class ProportionalScaling
         var wanted = deployment.Spec.Replicas ?? 1;
         var active = (current is null ? old : [current, .. old]).Where(set => Size(set) > 0).ToList();
         if (
-            !deployment.FollowsKubernetes()
-            || active.Count < 2
+            active.Count < 2
             || !active.Exists(set => Noted(set, UpstreamReplicaSets.DesiredReplicas) is { } noted && noted != wanted)
         )
             return null;

@@ -9,7 +9,7 @@ static class TemplateHash
 {
     public const string Label = "pod-template-hash";
 
-    // Without the fields that have no effect, so that applying the same manifest after an upgrade restarts nothing.
+    /// <summary>What named legacy revisions. It leaves out the fields without effect.</summary>
     public static string Of(PodTemplate template) =>
         ShortHash.Of([.. ModelJson.EncodeDeclared(template with { Metadata = template.Metadata with { Finalizers = [], GenerateName = null } }), .. Identity(template.Spec)]);
 

@@ -11,6 +11,8 @@ static class UpstreamReplicaSets
     public const string DesiredReplicas = "deployment.kubernetes.io/desired-replicas";
     public const string MaxReplicas = "deployment.kubernetes.io/max-replicas";
 
+    const string Superseded = "superseded";
+
     /// <summary>Annotations that say where one ReplicaSet stands, and must never reach another.</summary>
     public static bool IsProgress(string annotation) =>
         annotation
@@ -47,17 +49,8 @@ static class UpstreamReplicaSets
 
         return set with
         {
-            Metadata = set.Metadata with
-            {
-                Annotations = annotations,
-                Behavior = deployment.Metadata.Behavior ?? set.Metadata.Behavior,
-            },
-            Spec = deployment.FollowsKubernetes()
-                ? set.Spec with
-                {
-                    Template = TemplateOf(deployment, set, isNewest),
-                }
-                : set.Spec,
+            Metadata = set.Metadata with { Annotations = annotations },
+            Spec = set.Spec with { Template = TemplateOf(deployment, set, isNewest) },
         };
     }
 
@@ -68,13 +61,16 @@ static class UpstreamReplicaSets
     static PodTemplate TemplateOf(Deployment deployment, ReplicaSet set, bool isNewest)
     {
         var (own, wanted) = (set.Spec.Template, deployment.Spec.Template);
+        var content = own.Metadata.Annotations.GetValueOrDefault(RolloutAnnotations.Content);
+        if (content is not (null or Superseded))
+            return own; // a legacy revision's hash covers it
         if (isNewest && TemplateHash.On(set) is { } hash)
             return TemplateHash.Labelled(wanted, hash);
-        if (own.Metadata.Annotations.ContainsKey(RolloutAnnotations.Content) || !MayBeTwin(deployment, set))
+        if (content is not null || !MayBeTwin(deployment, set))
             return own;
         var marked = new Dictionary<string, string>(own.Metadata.Annotations)
         {
-            [RolloutAnnotations.Content] = "superseded",
+            [RolloutAnnotations.Content] = Superseded,
         };
         return CanonicalTemplate.Same(own, wanted)
             ? own with
@@ -92,7 +88,11 @@ static class UpstreamReplicaSets
 
     // Removed with the Deployment's, so that an undo does not bring back a setting that the revision no longer had.
     static bool IsSetting(string annotation) =>
-        annotation is RolloutAnnotations.AutoRollback or RolloutAnnotations.OnConfigChange or Canary.Annotation;
+        annotation
+            is RolloutAnnotations.AutoRollback
+                or RolloutAnnotations.OnConfigChange
+                or WorkloadSettings.NoNewPrivileges
+                or Canary.Annotation;
 
     static bool IsCopied(string annotation) =>
         !IsProgress(annotation)

@@ -83,13 +83,10 @@ sealed class JobCount
             Failed++;
     }
 
-    // A pod that was stopped counts as nothing, since many a program exits with 0 when it is asked to. Only in a job of
-    // the Kubernetes API does it count, unless the job stopped it itself and so removed the finalizer.
+    // A deleted pod counts, unless the job stopped it itself and so removed the finalizer.
     bool IsDue(Pod pod) =>
         pod.IsBeingDeleted()
-            ? _job.FollowsKubernetes()
-                && JobTracking.IsTracked(pod)
-                && !(JobPods.IsTerminating(pod) && JobPods.ReplacesOnlyStopped(_job))
+            ? JobTracking.IsTracked(pod) && !(JobPods.IsTerminating(pod) && JobPods.ReplacesOnlyStopped(_job))
             : pod.IsTerminal();
 
     void CountIndexes(IReadOnlyList<Pod> pods, int limit)

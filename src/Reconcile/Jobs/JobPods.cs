@@ -55,14 +55,13 @@ static class JobPods
                 (Job.OldNameLabel, job.Name),
                 (Job.OldUidLabel, uid)
             );
-        if (JobTracking.IsUsedBy(job))
-            template = template with
+        template = template with
+        {
+            Metadata = template.Metadata with
             {
-                Metadata = template.Metadata with
-                {
-                    Finalizers = [.. template.Metadata.Finalizers.Union([Job.TrackingFinalizer])],
-                },
-            };
+                Finalizers = [.. template.Metadata.Finalizers.Union([Job.TrackingFinalizer])],
+            },
+        };
         return index is { } number
             ? NewPods.Of(state, Numbered(template, job, number, count), job, $"{job.Name}-{number}-{ids.Ending()}", ids)
             : NewPods.Of(state, template, job, $"{job.Name}-{ids.Ending()}", ids);

@@ -105,13 +105,6 @@ public static class JobReconciler
         readonly List<DateTimeOffset?> _checks = [];
         IReadOnlyList<Condition> _conditions = job.Status.Conditions;
 
-        /// <summary>
-        /// A job of <c>orch apply</c> that uses none of the later fields has the status of the first release.
-        /// </summary>
-        bool HasUpstreamStatus =>
-            job.FollowsKubernetes()
-            || job.Spec is not { PodReplacementPolicy: null, SuccessPolicy: null, BackoffLimitPerIndex: null };
-
         public Plan Decide()
         {
             DateTimeOffset? start = job.Spec.Suspend ? null : job.Status.StartTime ?? now;
@@ -130,7 +123,7 @@ public static class JobReconciler
                 ? []
                 : _terminating.FindAll(pod => JobTracking.IsTracked(pod) && !_count.Has(pod));
             var failed = _count.Failed;
-            if (ending is { IsSuccess: false } && job.FollowsKubernetes())
+            if (ending is { IsSuccess: false })
                 failed += _stopped.Count + abandoned.Count;
             if (ending is not null)
                 End(ending);
@@ -165,8 +158,7 @@ public static class JobReconciler
         }
 
         // Each tracked pod is written whole. Their changes wake the job for the rest.
-        void Stop(IEnumerable<Pod> surplus) =>
-            _stopped.AddRange(JobTracking.IsUsedBy(job) ? surplus.Take(BatchSize) : surplus);
+        void Stop(IEnumerable<Pod> surplus) => _stopped.AddRange(surplus.Take(BatchSize));
 
         void Scale(DateTimeOffset? deadline)
         {
@@ -186,7 +178,7 @@ public static class JobReconciler
             if (_stopped.Count > 0 || job.Metadata.DeletionTimestamp is not null)
                 return;
 
-            var occupying = _active.Concat(_terminating.Where(HoldsItsPlace)).ToList();
+            var occupying = JobPods.ReplacesOnlyStopped(job) ? [.. _active, .. _terminating] : _active;
             var backoffEnd = _count.BackoffEnd();
             _checks.Add(backoffEnd);
             _pending.Add(_active);
@@ -205,15 +197,6 @@ public static class JobReconciler
                 from pod in same.SkipLast(same.Key is { } index && !_count.IsFinished(index) ? 1 : 0)
                 select pod,
                 ReferenceEqualityComparer.Instance
-            );
-
-        // A job of orch apply that did not ask for it is not held up by a lost node.
-        bool HoldsItsPlace(Pod terminating) =>
-            JobPods.ReplacesOnlyStopped(job)
-            && (
-                job.FollowsKubernetes()
-                || job.Spec.PodReplacementPolicy is not null
-                || !JobPods.IsLost(state, terminating)
             );
 
         void Create(List<Pod> occupying, int missing)
@@ -255,13 +238,9 @@ public static class JobReconciler
 
         void End(JobEnding ending)
         {
-            if (HasUpstreamStatus)
-            {
-                Set(ending.InterimCondition, true, ending.Reason, ending.Message);
-                if (_active.Count > 0 || _terminating.Exists(pod => !JobPods.IsLost(state, pod)))
-                    return;
-            }
-
+            Set(ending.InterimCondition, true, ending.Reason, ending.Message);
+            if (_active.Count > 0 || _terminating.Exists(pod => !JobPods.IsLost(state, pod)))
+                return;
             Set(ending.FinalCondition, true, ending.Reason, ending.Message);
             _because.Add($"{ending.FinalCondition}: {ending.Message}");
         }
@@ -276,10 +255,9 @@ public static class JobReconciler
                     Message = message,
                     LastTransitionTime = now,
                     OtherFields =
-                        _conditions.Find(type) is { } before && _conditions.IsTrue(type) == holds ? before.OtherFields
-                        : job.FollowsKubernetes()
-                            ? JsonFields.Build(json => json.WriteString("lastProbeTime", JsonFields.Timestamp(now)))
-                        : null,
+                        _conditions.Find(type) is { } before && _conditions.IsTrue(type) == holds
+                            ? before.OtherFields
+                            : JsonFields.Build(json => json.WriteString("lastProbeTime", JsonFields.Timestamp(now))),
                 }
             );
 
@@ -312,12 +290,9 @@ public static class JobReconciler
             {
                 Active = _active.Count + _created.Count - _stopped.Count,
                 Ready = _active.Count(pod => pod.IsReady()) - _stopped.Count(pod => pod.IsReady()),
-                Terminating =
-                    !HasUpstreamStatus ? null
-                    : isFinished ? 0
-                    : _terminating.Count + _stopped.Count,
+                Terminating = isFinished ? 0 : _terminating.Count + _stopped.Count,
                 Succeeded = _count.Succeeded,
-                CompletedIndexes = JobIndexes.Write(_count.Completed, pairsAsRanges: !HasUpstreamStatus),
+                CompletedIndexes = JobIndexes.Write(_count.Completed),
                 FailedIndexes = job.Spec.BackoffLimitPerIndex is null ? null : JobIndexes.Write(_count.FailedIndexes),
                 CountedPods = [.. counted.Except(expired.Select(pod => pod.Metadata.Uid ?? ""))],
                 CompletionTime = _conditions.IsTrue(JobConditions.Complete) ? now : null,

@@ -8,9 +8,6 @@ namespace Orchestrator.Reconcile.Jobs;
 /// <summary>The finalizer that keeps a deleted pod until its job has counted it.</summary>
 static class JobTracking
 {
-    /// <summary>Other jobs neither count deleted pods nor read anything from them.</summary>
-    public static bool IsUsedBy(Job job) => job.FollowsKubernetes() || job.Spec.BackoffLimitPerIndex is not null;
-
     public static bool IsTracked(Resource pod) => pod.Metadata.Finalizers.Contains(Job.TrackingFinalizer);
 
     public static Resource Untracked(Resource pod) =>

@@ -172,7 +172,7 @@ public static class NodeHealth
         var updated = isOutdated ? WithReadiness(pod, message, now) : pod;
 
         // A Recreate rollout waits for this mark, also on a replica that it has deleted itself.
-        var isMarked = ReplicaOwner.IsReplica(pod) || (pod.FollowsKubernetes() && !pod.IsBeingDeleted());
+        var isMarked = ReplicaOwner.IsReplica(pod) || !pod.IsBeingDeleted();
         if (evicts && isMarked && !NodeFailurePolicy.IsEvicted(pod))
             yield return Disruption.Mark(updated, NodeFailurePolicy.EvictionReason, "its node is lost", now);
         else if (isOutdated)

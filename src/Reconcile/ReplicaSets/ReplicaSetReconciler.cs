@@ -111,7 +111,7 @@ public static class ReplicaSetReconciler
         return new ReplicaSetStatus
         {
             Replicas = living.Count,
-            FullyLabeledReplicas = set.Resource.FollowsKubernetes() ? living.Count(pod => set.Spec.Template.Metadata.Labels.All(label => pod.Metadata.Labels.GetValueOrDefault(label.Key) == label.Value)) : null,
+            FullyLabeledReplicas = living.Count(pod => set.Spec.Template.Metadata.Labels.All(label => pod.Metadata.Labels.GetValueOrDefault(label.Key) == label.Value)),
             ReadyReplicas = ready.Count,
             AvailableReplicas = ready.Count(pod => pod.IsAvailable(set.Spec.MinReadySeconds, now)),
             ObservedGeneration = set.Resource.Metadata.Generation,

@@ -75,15 +75,20 @@ public static class TokenMount
 
         bool Needs(Container container) =>
             !container.VolumeMounts.Any(each =>
-                each.MountPath.TrimEnd('/') == Directory || (IsUnasked(pod) && Encloses(each))
+                each.MountPath.TrimEnd('/') == Directory || (IsUnasked(pod) && Encloses(each) && IsReadOnly(spec, each))
             );
     }
 
-    // A released workload with a volume at /run/secrets must still start, and no mount point can be made in there.
     static bool IsUnasked(Pod pod) =>
-        pod.Metadata.Behavior != WorkloadBehavior.Kubernetes
-        && pod.Spec.ServiceAccountName() == PodIdentity.DefaultAccount
-        && PodIdentity.Automount(pod.Spec) is null;
+        pod.Spec.ServiceAccountName() == PodIdentity.DefaultAccount && PodIdentity.Automount(pod.Spec) is null;
+
+    // A container with Secrets at /run/secrets must still start, and no mount point can be made in there.
+    static bool IsReadOnly(PodSpec spec, VolumeMount mount) =>
+        mount.ReadOnly
+        || spec.Volumes.FirstOrDefault(each => each.Name == mount.Name)
+            is { Secret: not null }
+                or { ConfigMap: not null }
+                or { Projected: not null };
 
     // In most images /var/run is a link to /run.
     static bool Encloses(VolumeMount mount) =>

@@ -2,7 +2,6 @@ using System.Text.Json;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
-using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Reconcile.Services;
 
@@ -21,14 +20,10 @@ static class EndpointHints
 
     /// <summary>The Services whose slices name a zone that has changed.</summary>
     public static IEnumerable<Service> Concerned(ClusterState state, Change node) =>
-        ZoneOf(node.Before as Node) == ZoneOf(node.After as Node)
-            ? []
-            : state.All<Service>(Service.KindName).Where(HasZones);
+        ZoneOf(node.Before as Node) == ZoneOf(node.After as Node) ? [] : state.All<Service>(Service.KindName);
 
     public static Endpoint Added(ClusterState state, Service service, Endpoint endpoint)
     {
-        if (!HasZones(service))
-            return endpoint;
         var zone = ZoneOf(state.Find<Node>(Node.KindName, "", endpoint.NodeName ?? ""));
         var distribution = service.Spec.TrafficDistribution();
         string[] zones = distribution is not null && zone is not null ? [zone] : [];
@@ -92,9 +87,6 @@ static class EndpointHints
             .SelectMany(slice => slice.Metadata.Annotations.GetValueOrDefault(NodeZones, "").Split(','))
             .FirstOrDefault(pair => pair.StartsWith($"{node}=", StringComparison.Ordinal))
             ?[(node.Length + 1)..];
-
-    static bool HasZones(Service service) =>
-        service.FollowsKubernetes() || service.Spec.TrafficDistribution() is not null;
 
     static string? ZoneOf(Node? node) =>
         node?.Metadata.Labels.GetValueOrDefault(ZoneLabel) is { Length: > 0 } zone ? zone : null;

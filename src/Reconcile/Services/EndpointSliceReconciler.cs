@@ -4,7 +4,6 @@ using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
-using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Reconcile.Services;
 
@@ -114,10 +113,9 @@ public static class EndpointSliceReconciler
         var labels = new Dictionary<string, string>((mirrored ?? (Resource)service).Metadata.Labels)
         {
             [EndpointSlice.ServiceLabel] = service.Name,
-            [EndpointSlice.ManagedByLabel] = !service.FollowsKubernetes() ? EndpointSlice.ManagedByUs
-                : mirrored is null ? EndpointSlice.ManagedByController : EndpointSlice.ManagedByMirror,
+            [EndpointSlice.ManagedByLabel] = mirrored is null ? EndpointSlice.ManagedByController : EndpointSlice.ManagedByMirror,
         };
-        if (service.FollowsKubernetes() && service.Spec.IsHeadless) labels[EndpointsReconciler.HeadlessLabel] = "";
+        if (service.Spec.IsHeadless) labels[EndpointsReconciler.HeadlessLabel] = "";
         return labels;
     }
 
@@ -178,7 +176,7 @@ public static class EndpointSliceReconciler
         foreach (var port in service.Spec.Ports)
         {
             if (port.TargetOn(pod) is not { } number) continue;
-            var others = service.FollowsKubernetes() ? EndpointsMirror.AppProtocol(port.AppProtocol) : null;
+            var others = EndpointsMirror.AppProtocol(port.AppProtocol);
             ports.Add(new EndpointPort
                 { Name = port.Name, Port = number, Protocol = port.Protocol, OtherFields = others });
         }

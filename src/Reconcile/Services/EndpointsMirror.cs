@@ -4,7 +4,6 @@ using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
-using Orchestrator.Model.Workloads;
 
 namespace Orchestrator.Reconcile.Services;
 
@@ -73,13 +72,10 @@ static class EndpointsMirror
 
     // Webhook calls and the proxy go to the pod that is named, so a wrong reference would take them from the address.
     static bool KeepsTarget(ClusterState state, Service service, Endpoint endpoint) =>
-        service.FollowsKubernetes()
-        && (
-            endpoint.TargetRef is not { Kind: Pod.KindName } target
-            || state
-                .Find<Pod>(Pod.KindName, service.Namespace, target.Name)
-                ?.Status.AddressOf(IpFamilies.Of(endpoint.Addresses[0])) == endpoint.Addresses[0]
-        );
+        endpoint.TargetRef is not { Kind: Pod.KindName } target
+        || state
+            .Find<Pod>(Pod.KindName, service.Namespace, target.Name)
+            ?.Status.AddressOf(IpFamilies.Of(endpoint.Addresses[0])) == endpoint.Addresses[0];
 
     static Endpoint EndpointOf(JsonElement address, bool ready) =>
         new()

@@ -14,15 +14,11 @@ sealed class SetClaims(ClusterState state, StatefulSet set)
     public IEnumerable<Operation> Missing(string pod, Ids ids) =>
         from template in set.Spec.VolumeClaimTemplates
         where Find(template, pod) is null
-        select new Create(WithDefaultClass(new PersistentVolumeClaim
+        select new Create(VolumeChoice.WithDefaultClass(state, new PersistentVolumeClaim
         {
             Metadata = template.Metadata with { Name = NameOf(template, pod), Namespace = set.Namespace, Uid = ids.Uid(), Labels = LabelsOf(template), OwnerReferences = Owner, ManagedFields = [] },
             Spec = template.Spec,
         }).Unbound());
-
-    // A set of `orch apply` does not store whether its template said `storageClassName: ""`.
-    PersistentVolumeClaim WithDefaultClass(PersistentVolumeClaim claim) =>
-        set.FollowsKubernetes() ? VolumeChoice.WithDefaultClass(state, claim) : claim;
 
     /// <summary>Whether a pod would get a claim that is about to go with an earlier set of this name, and lose what it writes there.</summary>
     public bool AreCondemned(string pod) => Of(pod).Any(claim => claim.Metadata.OwnerReferences is [{ Kind: StatefulSet.KindName } owner] && owner.Name == set.Name && !IsOwn(owner));

@@ -19,7 +19,7 @@ public static class StatefulSetReconciler
         var pods = state.ControlledBy<Pod>(Pod.KindName, set).ToDictionary(pod => pod.Name, StringComparer.Ordinal);
         var inUse = pods.Values.Select(TemplateRevisions.NameOn).Append(set.Status.CurrentRevision).OfType<string>().ToHashSet(StringComparer.Ordinal);
         var revisions = TemplateRevisions.Of(state, set, set.Spec.Template, set.Spec.RevisionHistoryLimit, inUse, ids);
-        if (RevisionRename.Of(set, revisions, pods.Values) is { } rename) return rename;
+        if (RevisionRename.Of(revisions, pods.Values) is { } rename) return rename;
         var claims = new SetClaims(state, set);
         var step = new Step(state, set, pods, claims, revisions, now, ids);
         step.Decide();
@@ -99,7 +99,7 @@ public static class StatefulSetReconciler
 
             foreach (var pod in pods.Values.Where(pod => OrdinalOf(pod) is var ordinal && (ordinal < _start || ordinal >= end)).OrderByDescending(OrdinalOf))
             {
-                if (_ordered && set.FollowsKubernetes() && AwaitsPredecessor(pod)) return;
+                if (_ordered && AwaitsPredecessor(pod)) return;
                 Operations.AddRange(claims.ScaledAway(pod.Name));
                 Remove(pod, "exceeds the replica count");
                 if (_ordered || Operations.Count >= BatchSize) return;

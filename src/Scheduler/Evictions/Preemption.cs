@@ -5,11 +5,10 @@ using Orchestrator.Scheduler.Filters;
 namespace Orchestrator.Scheduler.Evictions;
 
 /// <summary>
-/// Which pods should make way for one of higher priority: the fewest, then those of the lowest priority, then the youngest, and never more than disruption
+/// Which pods should make way for one of higher priority: those of the lowest priority, then the fewest, then the youngest, and never more than disruption
 /// budgets allow. Whether the pod then fits is asked of the same filters.
 /// </summary>
-/// <param name="sparesHigher">As in Kubernetes: the lowest priority counts before the fewest.</param>
-sealed class Preemption(Fleet fleet, Budgets budgets, bool sparesHigher)
+sealed class Preemption(Fleet fleet, Budgets budgets)
 {
     public sealed record Choice(int Node, IReadOnlyList<Occupant> Victims);
 
@@ -23,7 +22,7 @@ sealed class Preemption(Fleet fleet, Budgets budgets, bool sparesHigher)
         {
             if (best is not null && least.CompareTo(bestCost) >= 0) break;
             if (VictimsOn(shape, node) is not { } victims) continue;
-            var cost = Cost.Of(victims) with { SparesHigher = sparesHigher };
+            var cost = Cost.Of(victims);
             if (best is not null && cost.CompareTo(bestCost) >= 0) continue;
             (best, bestCost) = (new Choice(node, victims), cost);
         }
@@ -41,7 +40,7 @@ sealed class Preemption(Fleet fleet, Budgets budgets, bool sparesHigher)
             if (lower.Count > 0 && Needed(shape, node, lower) is var needed and > 0)
             {
                 var least = new Cost(needed, lower.Min(each => each.Shape.Priority), lower.Max(Cost.BornAt));
-                found.Add((node, least with { SparesHigher = sparesHigher }));
+                found.Add((node, least));
             }
         }
 
@@ -90,7 +89,7 @@ sealed class Preemption(Fleet fleet, Budgets budgets, bool sparesHigher)
                 victims.Add(each);
             }
 
-            return budgets.Allow([.. victims.Select(each => each.Pod)]) ? Fewest(shape, node, victims) : null;
+            return budgets.Allow([.. victims.Select(each => each.Pod)]) ? victims : null;
         }
         finally
         {
@@ -99,38 +98,18 @@ sealed class Preemption(Fleet fleet, Budgets budgets, bool sparesHigher)
         }
     }
 
-    /// <summary>One pod alone may do where several would go by the order of who should stay.</summary>
-    List<Occupant> Fewest(Shape shape, int node, List<Occupant> victims)
-    {
-        if (victims.Count < 2 || sparesHigher) return victims;
-        foreach (var each in victims) fleet.Return(each);
-        foreach (var one in Lower(shape, node).OrderBy(each => each.Shape.Priority).ThenByDescending(Cost.BornAt).ThenBy(each => each.Pod.Key))
-        {
-            if (!budgets.Allow([one.Pod])) continue;
-            fleet.Release(one);
-            var enough = Filter.Refuses(fleet, shape, node) == Rule.None;
-            fleet.Return(one);
-            if (enough) return [one];
-        }
-
-        return victims;
-    }
-
     List<Occupant> Lower(Shape shape, int node) => [.. fleet.PodsOn(node).Where(each => each.Shape.Priority < shape.Priority && !each.Pod.IsBeingDeleted())];
 
     readonly record struct Cost(int Count, int Highest, long Youngest) : IComparable<Cost>
     {
-        public bool SparesHigher { get; init; }
-
         public static Cost Of(List<Occupant> victims) => new(victims.Count, victims.Max(each => each.Shape.Priority), victims.Max(BornAt));
 
         public static long BornAt(Occupant occupant) => (occupant.Pod.Status.StartTime ?? occupant.Pod.Metadata.CreationTimestamp ?? default).UtcTicks;
 
         public int CompareTo(Cost other)
         {
-            if (SparesHigher && Highest != other.Highest) return Highest.CompareTo(other.Highest);
-            var order = Count.CompareTo(other.Count);
-            if (order == 0) order = Highest.CompareTo(other.Highest);
+            var order = Highest.CompareTo(other.Highest);
+            if (order == 0) order = Count.CompareTo(other.Count);
             return order != 0 ? order : other.Youngest.CompareTo(Youngest); // the later born goes first
         }
     }

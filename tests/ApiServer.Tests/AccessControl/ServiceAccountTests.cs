@@ -70,8 +70,8 @@ public sealed class ServiceAccountTests
         0,
         0
     )]
-    [InlineData("'serviceAccountName':'missing',", "", 0, 1)]
-    public async Task A_released_manifest_is_still_applied_and_applied_again(
+    [InlineData("'volumes':[{'name':'v','emptyDir':{}}],", ",'volumeMounts':[{'name':'v','mountPath':'/run'}]", 1, 0)]
+    public async Task A_pod_gets_a_token_where_one_can_be_mounted_and_is_applied_again(
         string spec,
         string container,
         int tokens,

@@ -25,7 +25,7 @@ public sealed class TwoLeadersTests
         await WriteAsync(new Create(new Namespace { Metadata = new ObjectMeta { Name = Namespace.Default, Uid = "default" } }));
         await WriteAsync(new Create(new ReplicaSet
         {
-            Metadata = new ObjectMeta { Name = "web", Namespace = Namespace.Default, Uid = "web" },
+            Metadata = new ObjectMeta { Name = "web", Namespace = Namespace.Default, Uid = "web", Behavior = WorkloadBehavior.Kubernetes },
             Spec = new ReplicaSetSpec { Replicas = 1, Selector = new() { MatchLabels = labels }, Template = template },
         }));
         for (var round = 0; round < Cases.Or(200, 1_000); round++)

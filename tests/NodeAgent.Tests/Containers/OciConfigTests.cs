@@ -10,8 +10,8 @@ namespace Orchestrator.NodeAgent.Tests.Containers;
 public sealed class OciConfigTests
 {
     [Fact]
-    public void The_default_capabilities_are_podmans_eleven() => Assert.Equal(
-        "CHOWN DAC_OVERRIDE FOWNER FSETID KILL NET_BIND_SERVICE SETFCAP SETGID SETPCAP SETUID SYS_CHROOT", string.Join(' ', CapabilitySet.Of(null)));
+    public void The_default_capabilities_are_those_of_containerd_without_NET_RAW() => Assert.Equal(
+        "AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD NET_BIND_SERVICE SETFCAP SETGID SETPCAP SETUID SYS_CHROOT", string.Join(' ', CapabilitySet.Of(null)));
 
     [Fact]
     public void Drops_come_before_adds() => Assert.Equal(["NET_BIND_SERVICE"],

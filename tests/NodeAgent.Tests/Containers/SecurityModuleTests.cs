@@ -1,5 +1,4 @@
 using Orchestrator.Model.Pods;
-using Orchestrator.Model.Services;
 using Orchestrator.NodeAgent.Containers;
 using Orchestrator.NodeAgent.Contents;
 using Orchestrator.NodeAgent.Tests.Pods;
@@ -13,29 +12,21 @@ public sealed class SecurityModuleTests
     const string Own = """ "appArmorProfile":{"type":"Localhost","localhostProfile":"own"} """;
 
     [Theory]
-    [InlineData("", "", null, true, SecurityModules.DefaultProfile, null)]
-    [InlineData("", "", null, false, null, null)]
-    [InlineData("", Default, null, false, SecurityModules.DefaultProfile, Rejected)]
-    [InlineData(Own, Default, "unconfined", true, "own", Rejected)]
-    [InlineData("", Default, "unconfined", true, null, null)]
-    [InlineData("", "", "localhost/old", true, "old", Rejected)]
-    [InlineData("", "", "localhost/old", false, "old", null)]
-    [InlineData(""" "privileged":true """, "", null, true, null, null)]
+    [InlineData("", "", null, SecurityModules.DefaultProfile, null)]
+    [InlineData("", Default, null, SecurityModules.DefaultProfile, Rejected)]
+    [InlineData(Own, Default, "unconfined", "own", Rejected)]
+    [InlineData("", Default, "unconfined", null, null)]
+    [InlineData("", "", "localhost/old", "old", Rejected)]
+    [InlineData(""" "privileged":true """, "", null, null, null)]
     public void The_apparmor_profile_is_the_containers_or_the_annotations_or_the_pods(
         string ofContainer,
         string ofPod,
         string? annotation,
-        bool asKubernetes,
         string? withAppArmor,
         string? without
     )
     {
-        var pod = SpecPods.Of(
-            "",
-            $"\"securityContext\":{{{ofContainer}}}",
-            $"\"securityContext\":{{{ofPod}}}",
-            asKubernetes
-        );
+        var pod = SpecPods.Of("", $"\"securityContext\":{{{ofContainer}}}", $"\"securityContext\":{{{ofPod}}}");
         if (annotation is not null)
             pod = pod with
             {
@@ -55,20 +46,6 @@ public sealed class SecurityModuleTests
             Assert.Equal(without, Profile(isEnabled: false));
 
         string? Profile(bool isEnabled) => SecurityModules.AppArmorProfileOf(pod, pod.Spec.Containers[0], isEnabled);
-    }
-
-    [Fact]
-    public void A_Compose_container_gets_the_default_profile_without_a_setting_in_its_template()
-    {
-        var pod = SpecPods.Of("");
-        var labels = new Dictionary<string, string> { [ComposeNetworks.ServiceLabel] = "web" };
-        pod = pod with { Metadata = pod.Metadata with { Labels = labels } };
-
-        Assert.Equal(
-            SecurityModules.DefaultProfile,
-            SecurityModules.AppArmorProfileOf(pod, pod.Spec.Containers[0], true)
-        );
-        Assert.Null(SecurityModules.AppArmorProfileOf(pod, pod.Spec.Containers[0], false));
     }
 
     [Theory]

@@ -30,8 +30,7 @@ public sealed class EndpointTests
             """
             "volumes": [{"name": "v", "emptyDir": {}}, {"name": "m", "emptyDir": {"medium": "Memory"}},
                         {"name": "d", "persistentVolumeClaim": {"claimName": "data"}}]
-            """,
-            asKubernetes: true
+            """
         );
         await agent.ReadyAsync(pod);
         var ofPod = $"namespace='default',pod='{pod.Name}'";

@@ -39,7 +39,7 @@ public sealed class FailureTests
         ];
         foreach (var (container, expected) in cases)
             await agent.WantAsync(
-                SpecPods.Of("exec sleep 1000", container, Volume, asKubernetes: true),
+                SpecPods.Of("exec sleep 1000", container, Volume),
                 status => Describe(status) == expected,
                 $"{expected} for {container}"
             );
@@ -54,8 +54,7 @@ public sealed class FailureTests
         );
         var gets404 = SpecPods.Of(
             "exec sleep 1000",
-            """ "lifecycle": {"postStart": {"httpGet": {"port": 80, "path": "/no"}}} """,
-            asKubernetes: true
+            """ "lifecycle": {"postStart": {"httpGet": {"port": 80, "path": "/no"}}} """
         );
         Assert.Equal(
             "Running",

@@ -62,8 +62,7 @@ public sealed class NodeFilesystemTests : IDisposable
         var bystander = SpecPods.Of(
             "exec sleep 1000",
             Mount,
-            """ "volumes": [{"name": "v", "emptyDir": {"medium": "Memory"}}] """,
-            asKubernetes: true
+            """ "volumes": [{"name": "v", "emptyDir": {"medium": "Memory"}}] """
         );
         var writer = SpecPods.Of(
             "head -c 4000000 /dev/zero >/v/f; exec sleep 1000",

@@ -33,7 +33,8 @@ public sealed class ProvenRevisionTests
             Status = crashed.Status with { ContainerStatuses = [looping] },
         };
         state = Reconciled(state.With(crashed));
-        Assert.Equal(DeploymentConditions.PodsCrash, Progress(state));
+        Assert.Equal(DeploymentConditions.DeadlineExceeded, Progress(state));
+        Assert.Equal(DeploymentConditions.PodsCrash, state.Find(bad.Key)!.Metadata.Annotations[RolloutAnnotations.Failed]);
         Assert.Equal(1, state.Find<ReplicaSet>(ReplicaSet.KindName, "default", good.Name)!.Spec.Replicas); // it is kept
     }
 

@@ -61,17 +61,13 @@ public sealed class AgentEventTests
         Assert.Empty(Report(script.Do(new PodEvent.SetUpFailed(message))));
     }
 
-    [Theory]
-    [InlineData(true, "PodInitializing")]
-    [InlineData(false, "ContainerCreating")]
-    public void A_set_up_that_fails_before_init_containers(bool followsKubernetes, string waiting)
+    [Fact]
+    public void A_set_up_that_fails_before_init_containers()
     {
         var pod = PodScript.PodOf(init: [new Container { Name = "init", Image = "x" }]);
-        if (followsKubernetes)
-            pod = pod with { Metadata = pod.Metadata with { Behavior = WorkloadBehavior.Kubernetes } };
         var script = new PodScript(pod).Do(new PodEvent.SetUpFailed("node n1: no address is free"));
         Assert.Equal(["FailedCreatePodSandBox"], Report(script));
-        Assert.Equal(waiting, script.Main.State.Waiting?.Reason);
+        Assert.Equal("PodInitializing", script.Main.State.Waiting?.Reason);
     }
 
     [Fact]

@@ -61,7 +61,7 @@ public sealed class JobFailureTests
         var pod = Given.Pod("a", (Model.Workloads.Job.KindName, "work"));
         var job = Job() with { Spec = new JobSpec { BackoffLimit = 0, Template = new PodTemplate { Spec = new PodSpec { RestartPolicy = policy } } } };
         var plan = Decide(job, pod with { Status = pod.Status with { InitContainerStatuses = [new ContainerStatus { Name = "proxy", RestartCount = 1 }] } });
-        Assert.Equal(fails, Told(plan).Conditions.IsTrue(JobConditions.Failed));
+        Assert.Equal(fails, Told(plan).Conditions.IsTrue(JobConditions.FailureTarget));
     }
 
     static Plan Decide(Job job, params Pod[] pods) => JobReconciler.Reconcile(Given.State([job, .. pods]), job, Given.Now, new Ids(1));

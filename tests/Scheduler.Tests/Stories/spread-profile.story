@@ -1,4 +1,4 @@
-# The spread profile takes the emptiest node.
+# The spread profile takes the emptiest node. A pod that names no profile of ours is left to its scheduler.
 node n1 cpu=4
 node n2 cpu=4
 pod old on=n1 cpu=1

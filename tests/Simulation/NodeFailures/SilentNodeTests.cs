@@ -197,9 +197,10 @@ public sealed class SilentNodeTests : ControllerScenario
         Api.Apply($"{Database}", $"{Web}");
         Assert.Contains(
             "has no effect here",
-            Api.Rejection(StatefulSet.KindName, "db", Metadata),
+            Api.Rejection(Deployment.KindName, "web", Metadata),
             StringComparison.Ordinal
         );
+        Assert.Contains("not \"yes\"", Api.Rejection(StatefulSet.KindName, "db", Metadata), StringComparison.Ordinal);
         Assert.Contains(
             "has no effect here",
             Api.Rejection(Deployment.KindName, "web", Template),

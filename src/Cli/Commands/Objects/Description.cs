@@ -72,7 +72,6 @@ sealed class Description
                 break;
         }
 
-        description.Behavior(resource);
         return TerminalText.Block(description._text.ToString()) + await EventList.SectionAsync(cluster, resource, clock.GetUtcNow(), token);
 
         async Task<IReadOnlyList<Resource>> Owned(string kind) =>
@@ -89,15 +88,9 @@ sealed class Description
         if (resource.Metadata.Labels.Count > 0) Line("Labels", string.Join(", ", resource.Metadata.Labels.OrderBy(each => each.Key, StringComparer.Ordinal).Select(each => $"{each.Key}={each.Value}")));
         if (resource.Metadata.CreationTimestamp is { } created) Line("Age", $"{Durations.Text(now - created)} (since {created:yyyy-MM-dd HH:mm:ss} UTC)");
         if (resource.Metadata.Controller() is { } owner) Line("Controlled By", $"{owner.Kind}/{owner.Name}");
+        else if (WorkloadSettings.Of(resource) is [_, ..] settings) Line("Settings", string.Join(", ", settings.Select(name => $"{name.Split('/')[1]} {(WorkloadSettings.IsOn(resource, name) ? "on" : "off")}")));
         if (resource.Metadata.Finalizers.Count == 0) return;
         Line("Finalizers", string.Join(", ", resource.Metadata.Finalizers) + (resource.Metadata.DeletionTimestamp is null ? "" : " (it is deleted, and goes when they are removed)"));
-    }
-
-    void Behavior(Resource resource)
-    {
-        if (WorkloadTraits.Of(resource) is not [_, ..] traits) return;
-        Line("Behavior", resource.FollowsKubernetes() ? "Kubernetes" : "orch apply");
-        _text.Append(TextTable.Text(["", "", ""], [.. traits.Select(each => (IReadOnlyList<string>)[$"  {each.Name}:", each.Holds ? "yes" : "no", $"({each.Reason})"])], withHeads: false));
     }
 
     void Content(Unstructured resource)

@@ -112,7 +112,7 @@ static class RolloutCommand
     public static string? ChangedContent(Revision earlier, Revision newest)
     {
         var references = earlier.Template.Spec.References("");
-        return earlier.Content != newest.Content && references.SequenceEqual(newest.Template.Spec.References("")) ? string.Join(" or ", references.Select(key => $"{key.Kind.ToLowerInvariant()}/{key.Name}")) : null;
+        return !earlier.HasCurrentConfig && newest.HasCurrentConfig && references.SequenceEqual(newest.Template.Spec.References("")) ? string.Join(" or ", references.Select(key => $"{key.Kind.ToLowerInvariant()}/{key.Name}")) : null;
     }
 
     static string Known(IReadOnlyList<Revision> revisions) =>

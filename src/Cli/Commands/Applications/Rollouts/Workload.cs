@@ -9,8 +9,8 @@ using Orchestrator.Model.Workloads;
 namespace Orchestrator.Cli.Commands.Applications.Rollouts;
 
 /// <param name="Cause">What its maker said of it, or null.</param>
-/// <param name="Content">Stands for the versions of the ConfigMaps and Secrets that it was made with; null when it refers to none.</param>
-sealed record Revision(long Number, string? Cause, PodTemplate Template, string? Content, ResourceKey Key);
+/// <param name="HasCurrentConfig">Whether it reads ConfigMaps or Secrets, and their values are still those that it began with.</param>
+sealed record Revision(long Number, string? Cause, PodTemplate Template, bool HasCurrentConfig, ResourceKey Key);
 
 /// <summary>Anything that makes pods of a template and keeps its revisions.</summary>
 sealed record Workload(Resource Resource)
@@ -63,7 +63,7 @@ sealed record Workload(Resource Resource)
                 ControllerRevision revision => (revision.Revision, revision.Data.Spec.Template),
                 _ => throw new System.Diagnostics.UnreachableException($"{kept.Kind} is no revision"),
             };
-            return new Revision(number, cause, WithoutHash(template), template.Metadata.Annotations.GetValueOrDefault(RolloutAnnotations.Content), kept.Key);
+            return new Revision(number, cause, WithoutHash(template), kept.Metadata.Annotations.ContainsKey(RolloutAnnotations.ConfigDigest), kept.Key);
         }
     }
 

@@ -92,12 +92,13 @@ public sealed record ReleaseProgress(ReleaseStep Step, string Text, Pod? Pod = n
         var own = pods.Where(pod => pod.Metadata.Controller()?.Uid == newest.Metadata.Uid)
             .OrderBy(pod => pod.IsReady())
             .ToList();
-        if (RollbackOf(deployment) is { } rollback)
+        if (RollbackOf(deployment) is not null)
             return new(
                 ReleaseStep.Starting,
                 newest.Metadata.Annotations.GetValueOrDefault(RolloutAnnotations.FailureDetail)
                     ?? (
-                        rollback.Reason == DeploymentConditions.PodsCrash
+                        newest.Metadata.Annotations.GetValueOrDefault(RolloutAnnotations.Failed)
+                        == DeploymentConditions.PodsCrash
                             ? $"keeps crashing{own.Select(ServiceProgress.ExitOf).FirstOrDefault()}"
                             : $"was not ready within {deployment.Spec.ProgressDeadlineSeconds} s"
                     ),

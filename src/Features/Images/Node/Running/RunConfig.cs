@@ -52,7 +52,7 @@ sealed record RunConfig(RunStep Step, string Rootfs, ProcessUser User, RunMounts
                 ["rootfsPropagation"] = "private",
                 ["maskedPaths"] = OciConfig.Texts(KernelFiles.Masked),
                 ["readonlyPaths"] = OciConfig.Texts(KernelFiles.ReadOnly),
-                ["seccomp"] = SyscallFilter.Json(CapabilitySet.Of(null, asKubernetes: true)),
+                ["seccomp"] = SyscallFilter.Json(CapabilitySet.Of(null)),
             },
         };
         return Encoding.UTF8.GetBytes(config.ToJsonString());
@@ -78,7 +78,7 @@ sealed record RunConfig(RunStep Step, string Rootfs, ProcessUser User, RunMounts
             ["args"] = OciConfig.Texts(Step.Arguments),
             ["env"] = OciConfig.Texts(environment),
             ["cwd"] = Step.WorkingDirectory,
-            ["capabilities"] = CapabilitySet.Json(null, User.Uid, asKubernetes: true),
+            ["capabilities"] = CapabilitySet.Json(null, User.Uid),
             ["oomScoreAdj"] = FirstToKill,
             ["rlimits"] = ResourceLimits.OfProcess(privileged: false),
             ["noNewPrivileges"] = false, // Dockerfiles use sudo after USER

@@ -38,7 +38,7 @@ sealed class RunMounts
     public JsonArray ToJson()
     {
         const string SharedMemory = "/dev/shm";
-        var all = MountList.Json([], SharedMemory, privileged: false, mapsIds: false, allowsSetuid: true);
+        var all = MountList.Json([], SharedMemory, privileged: false, mapsIds: false);
         all[all.IndexOf(all.First(mount => $"{mount?["destination"]}" == SharedMemory))] = MountList.Mount(
             SharedMemory,
             "tmpfs",
