@@ -19,7 +19,8 @@ static class YamlText
             return [];
         }
 
-        // Neither parser accepts all that the other does. The strict one decides first, and explains errors better.
+        // Neither parser accepts all that the other does (a URL with ? in braces; a quote that continues unindented).
+        // The strict one decides first, and explains errors better.
         var read = Parse(StrictYaml.Parse(text), new(file, 1, 1));
         if (read.Failure is not null)
         {
