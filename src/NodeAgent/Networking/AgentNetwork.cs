@@ -127,7 +127,7 @@ sealed class AgentNetwork(NodeNetwork network, PodJournal journal) : IDisposable
         }
 
         var ipv6 = IPNetwork.TryParse(entry.Ipv6Prefix, out var prefix) && Ipv6Plan.IsPrefix(prefix) ? new Ipv6Plan(prefix, cluster.ToNetwork()) : null;
-        ClusterNetwork told = new(cluster, own, peers, ipv6, entry.TunnelsAll) { TunnelFallback = entry.TunnelFallback, HasUnknownSenders = !entry.FilterTunnel };
+        ClusterNetwork told = new(cluster, own, peers, ipv6, entry.TunnelsAll) { TunnelFallback = entry.TunnelFallback };
         told = told with { Mesh = MeshView.Of(entry, told) };
         if (told.Mesh is { Encrypts: true }) return told;
 

@@ -24,9 +24,6 @@ public sealed record ClusterNetwork(AddressRange ClusterRange, AddressRange OwnR
     /// <summary>A node on our link is reached by the tunnel if its direct route carries nothing.</summary>
     public bool TunnelFallback { get; init; }
 
-    /// <summary>A node of an earlier release may send VXLAN from another address than the one that it advertises.</summary>
-    public bool HasUnknownSenders { get; init; }
-
     /// <summary>The address that the others reach this node at; null while it is not among the nodes.</summary>
     public IPAddress? OwnAddress => Peers.FirstOrDefault(peer => peer.PodRange == OwnRange)?.Address;
 

@@ -66,7 +66,7 @@ sealed class Tunnel(string name)
             set own { type ipv4_addr; {{own}} }
             chain tunnel_input {
                 type filter hook input priority filter - 5
-                {{(network.HasUnknownSenders ? "" : $"{ours} ip saddr != @nodes counter drop")}}
+                {{ours}} ip saddr != @nodes counter drop
                 {{ours}} ip daddr != @own counter drop
             }
             chain tunnel_forward { type filter hook forward priority filter - 5; {{ours}} ip daddr @nodes ip saddr != @nodes counter drop; }

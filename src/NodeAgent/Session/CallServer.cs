@@ -82,7 +82,6 @@ sealed partial class CallServer(NodeAgentOptions options, AgentPods pods, ImageS
         Call.RequestOneofCase.HeldPorts => HeldPortsAsync(asker, call.HeldPorts, cancel),
         Call.RequestOneofCase.ImportImage => ImportAsync(asker, call.ImportImage, cancel),
         Call.RequestOneofCase.VerifyImages => VerifyAsync(asker, call.VerifyImages, cancel),
-        Call.RequestOneofCase.Exec when call.Exec.Operation is not null && !call.OperationAuthorized => throw new NotSupportedException("the server's version does not support the request; upgrade it"),
         Call.RequestOneofCase.Exec => exec.ServeAsync(asker, Find(call.Exec.Namespace, call.Exec.Pod), call.Exec, cancel),
         Call.RequestOneofCase.Forward => forward.ServeAsync(asker, Find(call.Forward.Namespace, call.Forward.Pod), call.Forward, cancel),
         Call.RequestOneofCase.DiscardVolume => discard.ServeAsync(call.DiscardVolume, cancel),

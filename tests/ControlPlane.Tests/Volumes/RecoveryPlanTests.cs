@@ -149,7 +149,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void An_agent_without_an_inventory_is_asked_before_anything_replaces_its_volumes()
+    public void Nothing_replaces_the_volumes_of_a_node_that_has_yet_to_report()
     {
         Join("old1", "data1", "wal1");
         PutNode("old2", "True");
@@ -157,7 +157,8 @@ public sealed class RecoveryPlanTests
         Step(after: 3600);
         Assert.Empty(Restores);
 
-        Step(probed: new() { [VolumeOf("data2")] = true, [VolumeOf("wal2")] = false });
+        Join("old2", "data2");
+        Step();
         Assert.Equal(["of-wal2 old2"], Targets);
     }
 
@@ -174,10 +175,10 @@ public sealed class RecoveryPlanTests
         Assert.StartsWith("host path /srv/uploads on node old1", Assert.Single(SavedVolume.Excluded(_state)));
     }
 
-    Recovery? Step(int after = 0, Dictionary<string, bool>? probed = null)
+    Recovery? Step(int after = 0)
     {
         _now = _now.AddSeconds(after);
-        RecoveryPlan plan = new(_state, probed ?? [], _now, new Ids((int)_state.Revision));
+        RecoveryPlan plan = new(_state, _now, new Ids((int)_state.Revision));
         var next = plan.Decide(Recovery.Of(_state)!);
         plan.Transactions.ForEach(Write);
         Write([_state.Put(Recovery.Name, next)]);

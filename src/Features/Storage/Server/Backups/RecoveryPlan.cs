@@ -15,14 +15,7 @@ using Orchestrator.ServerCore.Leading;
 namespace Orchestrator.Volumes.Backups;
 
 /// <summary>The next step of a recovery: which volumes have survived, and where the others are restored. Pure.</summary>
-/// <param name="probed">Whether a volume exists, for nodes that are back and have reported no inventory.</param>
-sealed class RecoveryPlan(
-    ClusterState state,
-    IReadOnlyDictionary<string, bool> probed,
-    DateTimeOffset now,
-    Ids ids,
-    TimeRebase? rebase = null
-)
+sealed class RecoveryPlan(ClusterState state, DateTimeOffset now, Ids ids, TimeRebase? rebase = null)
 {
     const int MaxProblems = 20,
         MaxNodesNamed = 5;
@@ -119,8 +112,7 @@ sealed class RecoveryPlan(
 
     // A later volume of the claim, as after a move, is bound to it when its node reports.
     bool HasSurvived(PendingVolume pending) =>
-        probed.GetValueOrDefault(pending.Volume)
-        || NodeInventory
+        NodeInventory
             .All(state)
             .Where(each => RestoreEpoch.HasReported(state, each.Node))
             .SelectMany(each => each.Inventory.Volumes)
@@ -135,12 +127,7 @@ sealed class RecoveryPlan(
         var (claim, last) = ((PersistentVolumeClaim)state.Find(pending.ClaimKey())!, RestoreOf(pending)); // or it had finished
         if (last?.IsActive() == true)
             return true;
-        if (
-            claim.NodeName() is { } own
-            && IsBack(state, own)
-            && !RestoreEpoch.HasReported(state, own)
-            && !probed.ContainsKey(pending.Volume)
-        )
+        if (claim.NodeName() is { } own && IsBack(state, own) && !RestoreEpoch.HasReported(state, own))
             return IsReady(own) || Blocked(pending, $"node {own} has not said whether it has the volume");
         if (pending.Snapshot is null)
             return StartEmpty(pending, claim);
