@@ -108,8 +108,9 @@ public static class StatefulSetReconciler
             if (Operations.Count == 0 && set.Spec.UpdateStrategy.Type == UpdateStrategyType.RollingUpdate) Renew(end);
         }
 
-        // An unavailable pod is scaled in only if it is the first unavailable one.
+        // An unavailable pod is scaled in only if it is the first unavailable one, or of an abandoned revision that never worked.
         bool AwaitsPredecessor(Pod surplus) => !surplus.IsTerminal()
+            && (surplus.HasBeenReady() || TemplateRevisions.NameOn(surplus) == revisions.Update.Name)
             && !surplus.IsAvailable(set.Spec.MinReadySeconds, now)
             && pods.Values.Any(pod => OrdinalOf(pod) < OrdinalOf(surplus) && !pod.IsTerminal()
                 && !pod.IsAvailable(set.Spec.MinReadySeconds, now));

@@ -54,9 +54,9 @@ public sealed class DataModelTests
     [InlineData(55511592, "restore cluster")] // after a rollback from the trash of a dead node
     [InlineData(791898992, "restore cluster")] // of a claim whose pod never ran, after older data was deleted
     [InlineData(791906644, "rollback")] // to a claim that never had a volume, while another was pending
-    [InlineData(791905592, "delete pod")] // its replacement followed it to a node without the surviving volume
+    [InlineData(791922633, "delete pod")] // after a restore, while the volume has been on two nodes
     [InlineData(791915395, "empty trash")] // a restore had revived the trashed volume's object
-    [InlineData(791922028, "rewind")] // then a restore, while the claim had no data
+    [InlineData(791922078, "rewind")] // then a restore, while the claim's node is away
     [InlineData(791935631, "rollback")] // to a claim that was deleted before it got its survivor
     [InlineData(9611314, "delete namespace")] // just as its claim gets the survivor
     [InlineData(1316347967, "restore cluster")] // of an empty claim, after a rollback that its node missed
@@ -66,7 +66,7 @@ public sealed class DataModelTests
 
         sequence.Run(Length);
 
-        Assert.Contains(step, sequence.Done);
+        Assert.True(sequence.Done.Contains(step), $"the sequence no longer has the step {step}:\n{sequence}");
     }
 
     [Theory]
