@@ -35,6 +35,7 @@ public static class OutcomeMessages
             Reason = message.Reason,
             Listeners = message.Detail?.Listeners,
             ExpiredSecret = message.Detail?.ExpiredSecret ?? "",
+            Node = message.Detail?.Node ?? "",
             Used = message.Used,
             Limit = message.Limit,
         };

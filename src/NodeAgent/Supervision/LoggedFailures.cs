@@ -77,7 +77,13 @@ public static class LoggedFailures
         ("no volume is detached from this node", Checks.MountRecords, UntilRestart),
     ];
 
-    public static void Record(OutcomeLog outcomes, string template, Func<string> render, Exception? exception)
+    public static void Record(
+        OutcomeLog outcomes,
+        string template,
+        Func<string> render,
+        Exception? exception,
+        string? node = null
+    )
     {
         var index = Array.FindIndex(Events, each => template.StartsWith(each.Template, StringComparison.Ordinal));
         if (index < 0)
@@ -91,8 +97,8 @@ public static class LoggedFailures
             _ => ErrorText.Redact(render()),
         };
         // A counter for each event, so that unrelated single errors do not add up.
-        outcomes
-            .For(check, $"#{index}", retention: TimeSpan.FromSeconds(seconds))
-            .Failed(exception is null ? message : $"{message}: {ErrorText.Of(exception)}");
+        var counter = outcomes.For(check, $"#{index}", retention: TimeSpan.FromSeconds(seconds));
+        counter.Detail = node is null ? null : new() { Node = node };
+        counter.Failed(exception is null ? message : $"{message}: {ErrorText.Of(exception)}");
     }
 }

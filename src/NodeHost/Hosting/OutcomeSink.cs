@@ -16,7 +16,8 @@ sealed class OutcomeSink(OutcomeLog outcomes) : ILogEventSink
                 outcomes,
                 logEvent.MessageTemplate.Text,
                 () => logEvent.RenderMessage(CultureInfo.InvariantCulture),
-                logEvent.Exception
+                logEvent.Exception,
+                (logEvent.Properties.GetValueOrDefault("Node") as ScalarValue)?.Value as string
             );
     }
 }

@@ -88,6 +88,18 @@ public sealed class DependencyFindingTests
             LoggedFailures.Record(_log, "failed to sync services; will retry: {Problem}", () => "no nft", null);
     }
 
+    [Theory]
+    [InlineData("n2", 0)]
+    [InlineData("n20", 1)]
+    public void Work_that_fails_for_a_lost_node_is_not_reported_again(string node, int findings)
+    {
+        Repeat(6, () =>
+            LoggedFailures.Record(_log, "Failed to delete volume {Volume}", () => $"not from {node}", null, node)
+        );
+
+        Assert.Equal(findings, Findings(NodeOf("n1", ready: true), NodeOf("n2", ready: false)).Count());
+    }
+
     [Fact]
     public void A_broken_disk_is_not_reported_again_for_each_file()
     {

@@ -161,7 +161,7 @@ static class TaskFindings
                     !node.IsReady()
                     && (
                         node.Metadata.Labels.ContainsKey("node-role.kubernetes.io/control-plane")
-                        || outcome.Message.Contains(node.Name, StringComparison.Ordinal)
+                        || node.Name == outcome.Node
                     )
                 );
         return rule switch
