@@ -110,6 +110,7 @@ public sealed class WorkloadSettingsTests : ControllerScenario
             var app = new AppManifest(kind, "app")
             {
                 Container = AppManifest.ReadsPassword,
+                Spec = "minReadySeconds: 5", // or chance decides whether a crashing pod's one ready second counts
                 Annotations = kind switch
                 {
                     "ReplicaSet" => Forbids,
@@ -133,7 +134,8 @@ public sealed class WorkloadSettingsTests : ControllerScenario
                         pod.Spec.Containers[0].Image,
                         pod.Spec.Containers[0].SecurityContext?.AllowPrivilegeEscalation,
                         pod.Spec.Tolerations.Count,
-                        Stays: before.Contains(pod.Metadata.Uid)
+                        // How far a failing rollout gets depends on the simulation's random delays.
+                        Stays: app.Image != "crash" && before.Contains(pod.Metadata.Uid)
                     )
                 );
                 seen.Add($"ORCH_SEED={seed} {kind}: {string.Join(' ', pods.Order())}");
