@@ -34,8 +34,7 @@ static class LegacyWorkloads
             return exemptions with { NextCheck = now };
 
         List<Operation> operations = [new Update(WorkloadSettings.WrittenOut(workload))];
-        // Its pods ran without their account and without a token, and would now be rejected.
-        if (TokenMount.LacksAccount(state, new Pod { Metadata = workload.Metadata, Spec = spec }))
+        if (RanWithoutAccount(state, workload, spec))
             operations.Add(
                 new Create(
                     new Unstructured("v1", PodIdentity.AccountKind)
@@ -52,4 +51,17 @@ static class LegacyWorkloads
             );
         return new Plan(operations, "writes out its settings");
     }
+
+    // Its new pods would be rejected. But where a pod would get a token, the account may have been deleted to revoke that.
+    static bool RanWithoutAccount(ClusterState state, Resource workload, PodSpec spec) =>
+        workload.Metadata.Controller() is null
+        && TokenMount.LacksAccount(state, new Pod { Metadata = workload.Metadata, Spec = spec })
+        && !state
+            .In<Pod>(Pod.KindName, workload.Namespace)
+            .Select(pod => pod.Spec)
+            .Append(spec)
+            .Any(each =>
+                each.ServiceAccountName() == spec.ServiceAccountName()
+                && (PodIdentity.Automount(each) == true || each.Tokens().Any())
+            );
 }

@@ -193,6 +193,29 @@ public sealed class WorkloadSettingsTests : ControllerScenario
     }
 
     [Fact]
+    public void An_account_that_was_deleted_to_revoke_its_tokens_does_not_come_back()
+    {
+        RunServerOf(ClusterVersion.Previous);
+        Record accounts = new()
+        {
+            Metadata = new() { Name = TokenMount.Enabled.Name, Uid = "accounts" },
+        };
+        Cluster.Write(new Create(accounts));
+        Cluster.Apply("{apiVersion: v1, kind: ServiceAccount, metadata: {name: robot}}");
+        Cluster.Apply(
+            $"{new AppManifest("Deployment", "app") { Replicas = 1, PodSpec = "serviceAccountName: robot" }}"
+        );
+        var pod = Assert.Single(Cluster.Ready);
+        Assert.NotEmpty(pod.Spec.Tokens());
+        Delete(Cluster.State.Find(pod.ServiceAccountKey())!);
+
+        RunServerOf(ClusterVersion.Own);
+
+        Assert.Null(Cluster.State.Find(pod.ServiceAccountKey()));
+        Assert.Equal(pod.Metadata.Uid, Assert.Single(Cluster.Ready).Metadata.Uid);
+    }
+
+    [Fact]
     public void A_pod_that_waited_for_a_quota_before_the_upgrade_still_does()
     {
         RunServerOf(ClusterVersion.Previous);
