@@ -120,7 +120,8 @@ static class Batch
 }
 
 /// <summary>A command with its bytes.</summary>
-sealed record Proposal(Command Command, ReadOnlyMemory<byte> Bytes);
+/// <param name="Term">The only term in which it may be appended; null for any.</param>
+sealed record Proposal(Command Command, ReadOnlyMemory<byte> Bytes, long? Term = null);
 
 /// <summary>What an entry's commands came to, in their order.</summary>
 /// <param name="Index">The entry's index in the log.</param>

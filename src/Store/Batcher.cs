@@ -31,7 +31,7 @@ sealed class Batcher : IAsyncDisposable
     readonly TimeSpan _patience;
 
     // The followers hear with the next entry, or else with the next heartbeat, that one is committed. Until then it is not in their state, and whoever
-    // wrote or watches through them waits: so they are told when no entry follows. Not sooner: the next one would wait behind the telling.
+    // watches through them waits: so they are told when no entry follows. Not sooner: the next one would wait behind the telling.
     readonly ITimer _telling;
     readonly Task _batching;
 
@@ -120,6 +120,9 @@ sealed class Batcher : IAsyncDisposable
 
     async Task ProposeAsync(List<Waiting> batch)
     {
+        var term = _log.Term;
+        batch.RemoveAll(waiting => waiting.Proposal.Term is { } own && own != term && waiting.Answer.TrySetException(new NotLeaderException(_log.Leader)));
+        if (batch.Count == 0) return;
         try
         {
             StoreMetrics.Proposed(batch.Count);
@@ -131,7 +134,7 @@ sealed class Batcher : IAsyncDisposable
             Command[] commands = [.. batch.Select(waiting => waiting.Proposal.Command)];
             if (Batch.HasSecret(commands) && _activeKey() is { } key) entry = Batch.Encrypt(entry.Span, key);
             Failpoints.Reach(Failpoint.Proposing);
-            var applied = (BatchResult)(await _log.ProposeAsync(entry, commands, time.Token))!; // ours is never null
+            var applied = (BatchResult)(await _log.ProposeAsync(entry, commands, batch.Exists(static waiting => waiting.Proposal.Term is not null) ? term : null, time.Token))!; // ours is never null
             Failpoints.Reach(Failpoint.Answering);
             for (var i = 0; i < batch.Count; i++)
             {

@@ -17,9 +17,6 @@ public sealed partial class ClusterStore
     /// <summary>Whether the others can do without this server for a moment: it follows, and they all respond.</summary>
     public bool IsSpare => _log is RaftStateLog { IsSpare: true };
 
-    /// <summary>Completes once there is another server, and so elections.</summary>
-    public Task HasPeers => (_log as RaftStateLog)?.HasPeers ?? Task.CompletedTask;
-
     /// <inheritdoc cref="IStateLog.RoundTrip"/>
     public TimeSpan RoundTrip => _log.RoundTrip;
 

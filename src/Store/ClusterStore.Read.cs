@@ -44,7 +44,10 @@ public sealed partial class ClusterStore
         try
         {
             Failpoints.Reach(Failpoint.ReadConfirming);
-            return await _log.ReadIndexAsync(time.Token);
+            var term = _log.Term;
+            var index = await _log.ReadIndexAsync(time.Token);
+            if (_log.Term == term) Volatile.Write(ref _confirmedTerm, term);
+            return index;
         }
         catch (OperationCanceledException cause)
         {

@@ -37,11 +37,16 @@ public sealed partial class ClusterStore
     /// <exception cref="OutcomeUnknownException">Time is up and the command may or may not be applied, now or later.</exception>
     /// <exception cref="NotUnderstoodException">A server of another release can't read it. Nothing was written.</exception>
     /// <exception cref="CommandTooLargeException">The command does not fit into an entry.</exception>
-    public async Task<ApplyResult> WriteAsync(Command command, CancellationToken token = default)
+    public async Task<ApplyResult> WriteAsync(Command command, CancellationToken token = default) =>
+        (await WriteAsync(command, null, token))!; // null only with a term
+
+    /// <param name="only">The only leader and term that may append it.</param>
+    /// <returns>Null if that term has ended, and the command will never be applied.</returns>
+    internal async Task<ApplyResult?> WriteAsync(Command command, (IPEndPoint Leader, long Term)? only, CancellationToken token)
     {
         if (command.Operations.Count > 1) command = command with { Indexed = true };
         command = _options.Fit?.Invoke(Current, command) ?? command;
-        var proposal = Batch.Propose(command);
+        var proposal = Batch.Propose(command) with { Term = only?.Term };
         CheckMemory(proposal);
         await WaitForArchiveAsync(command, token);
         var started = Stopwatch.GetTimestamp();
@@ -55,12 +60,18 @@ public sealed partial class ClusterStore
             {
                 try
                 {
+                    // An entry is never committed after one of a later term.
+                    var hasEnded = unknown is not null && _log.Committed.Term > only?.Term;
                     if (unknown is not null && await AnswerOfEarlierTryAsync(command, commandsBefore, time.Token) is { } earlier)
                     {
                         return earlier;
                     }
 
-                    return await TryOnceAsync(proposal, time.Token);
+                    return hasEnded ? null : await TryOnceAsync(proposal, only?.Leader, time.Token);
+                }
+                catch (NotLeaderException) when (only is not null && unknown is null)
+                {
+                    return null;
                 }
                 catch (NotLeaderException)
                 {
@@ -100,15 +111,18 @@ public sealed partial class ClusterStore
         return _batcher.ProposeAsync(command, token);
     }
 
-    async Task<ApplyResult> TryOnceAsync(Proposal command, CancellationToken token)
+    async Task<ApplyResult> TryOnceAsync(Proposal command, IPEndPoint? only, CancellationToken token)
     {
         var leader = _log.Leader ?? await _log.WaitForLeaderAsync(token);
+        if (only is not null && (!only.Equals(leader) || _log.Term != command.Term)) throw new NotLeaderException(leader); // a leader of 0.4 would not check the term
         if (leader.Equals(_log.Self))
         {
             return (await ProposeHereAsync(command, token)).Result;
         }
 
-        var request = new ProposeRequest { Command = UnsafeByteOperations.UnsafeWrap(command.Bytes) };
+        var request = new ProposeRequest { Command = UnsafeByteOperations.UnsafeWrap(command.Bytes), WithoutResources = true };
+        if (command.Term is { } term) request.Term = term;
+        using var local = _cluster.Await(command.Command.RequestId);
         ProposeReply reply;
         Failpoints.Reach(Failpoint.Forwarding);
         try
@@ -132,8 +146,9 @@ public sealed partial class ClusterStore
             throw new OutcomeUnknownException($"the leader {leader} returned {lost.StatusCode}.", lost);
         }
 
-        await CatchUpAsync(reply.Index, token);
-        return ModelJson.Decode<ApplyResult>(reply.Result.Span);
+        // So that whoever wrote through this server finds the write in its state. Lagging is no error.
+        await CatchUpAsync(reply.Index, reply.Committed is { } entry ? new(entry.Index, entry.Term) : null, token);
+        return local.Result ?? ModelJson.Decode<ApplyResult>(reply.Result.Span);
     }
 
     /// <summary>Asks the leader, but not for longer than it is one: a leader that hangs or is cut off never answers.</summary>
@@ -164,18 +179,21 @@ public sealed partial class ClusterStore
             ?? (_cluster.CommandsApplied - commandsBefore <= MaxCommandsBetweenTries ? null : throw new ForgottenException());
     }
 
-    /// <summary>So that whoever wrote through this server finds the write in its state. Lagging is no error.</summary>
-    async Task CatchUpAsync(long index, CancellationToken token)
+    /// <returns>False if the index is not applied here within the time of a call.</returns>
+    async ValueTask<bool> CatchUpAsync(long index, LogPosition? committed, CancellationToken token)
     {
+        if (_log.AppliedIndex >= index) return true;
         using var time = CancellationTokenSource.CreateLinkedTokenSource(token);
         time.CancelAfter(CallTimeout);
         try
         {
+            if (committed is not null) _log.LearnCommitted(committed);
             await _log.WaitForAppliedAsync(index, time.Token);
+            return true;
         }
         catch (Exception cause) when (cause is OperationCanceledException or LogFailedException)
         {
-            // The write itself is acknowledged.
+            return false;
         }
     }
 

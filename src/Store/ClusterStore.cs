@@ -23,8 +23,9 @@ public sealed partial class ClusterStore : IAsyncDisposable
     readonly Func<StoreMember, Peer.PeerClient> _connect;
     readonly Batcher _batcher;
     readonly DiskSpace _disk;
-    readonly SharedBarrier _barrierHere;
-    readonly SharedBarrier _barrierAnywhere;
+    readonly SharedBarrier<long> _barrierHere;
+    readonly SharedBarrier<long> _barrierAnywhere;
+    readonly SharedBarrier<ReadIndexReply?> _leadersCommit;
     readonly TimeProvider _clock;
     readonly Func<string> _newId;
 
@@ -39,9 +40,10 @@ public sealed partial class ClusterStore : IAsyncDisposable
         _clock = clock;
         _newId = newId;
         _disk = new DiskSpace(options.DataDirectory, options.ServerName, options.MinFreeBytes, clock);
-        _barrierHere = new SharedBarrier(ReadIndexAtOnceAsync);
+        _barrierHere = new(ReadIndexAtOnceAsync);
         _batcher = new Batcher(log, () => cluster.ActiveKey(cluster.Current), options.OperationTimeout, _barrierHere.NextAsync, clock);
-        _barrierAnywhere = new SharedBarrier(FindReadIndexAsync);
+        _barrierAnywhere = new(FindReadIndexAsync);
+        _leadersCommit = new(AskForCommitAsync);
     }
 
     /// <summary>The state as this server knows it: complete and consistent, perhaps a moment behind.</summary>

@@ -29,6 +29,12 @@ public interface IStateLog : IAsyncDisposable
     /// <summary>The index of the last entry whose effect is in the state here.</summary>
     long AppliedIndex { get; }
 
+    /// <summary>The last entry that this member knows to be committed. It may not be applied yet.</summary>
+    LogPosition Committed => new(AppliedIndex, Term);
+
+    /// <summary>Takes another member's word that an entry is committed, ahead of the leader's next round.</summary>
+    void LearnCommitted(LogPosition entry) { }
+
     /// <summary>Completes, with the reason, when this member can no longer serve until it is opened anew.</summary>
     Task<Exception> Failed { get; }
 
@@ -46,10 +52,11 @@ public interface IStateLog : IAsyncDisposable
     /// has flushed it. Not copied: the memory must stay unchanged until the task completes.
     /// </summary>
     /// <param name="meaning">What the entry says, already read: handed to Apply on this member, and to no other.</param>
-    /// <exception cref="NotLeaderException">This member does not lead; the entry is in no log.</exception>
+    /// <param name="term">The only term in which it may be appended; null for any.</param>
+    /// <exception cref="NotLeaderException">This member does not lead, or not in that term; the entry is in no log.</exception>
     /// <exception cref="DiskFullException">There is no room for it here; the entry is in no log.</exception>
     /// <exception cref="OutcomeUnknownException">The entry may or may not be applied, now or later.</exception>
-    Task<object?> ProposeAsync(ReadOnlyMemory<byte> entry, object? meaning, CancellationToken token);
+    Task<object?> ProposeAsync(ReadOnlyMemory<byte> entry, object? meaning, long? term, CancellationToken token);
 
     /// <summary>
     /// An index at or above every entry acknowledged before the call, confirmed with a majority: a state that has
@@ -83,6 +90,9 @@ public interface IStateLog : IAsyncDisposable
     /// <summary>Completes when the entry at <paramref name="index"/> is in the state here.</summary>
     Task WaitForAppliedAsync(long index, CancellationToken token);
 }
+
+/// <summary>Identifies an entry in every member's log.</summary>
+public sealed record LogPosition(long Index, long Term);
 
 /// <summary>A period in which this member leads.</summary>
 /// <param name="Term">The Raft term of the period. Fence by a claim in the log, not by this number.</param>

@@ -25,13 +25,15 @@ public class PeerService(ClusterStore store) : Peer.PeerBase
         try
         {
             var read = CommandReader.Read(request.Command.Span); // what can't be read never enters the log
-            var proposed = await store.ProposeHereAsync(new Proposal(read, request.Command.Memory), context.CancellationToken);
+            var proposed = await store.ProposeHereAsync(new Proposal(read, request.Command.Memory, request.HasTerm ? request.Term : null), context.CancellationToken);
             Failpoints.Reach(Failpoint.ForwardAnswering);
             var result = request.WithoutResources && proposed.Result is Applied applied ? applied with { Resources = [] } : proposed.Result;
+            var committed = store.Log.Committed;
             return new ProposeReply
             {
                 Result = UnsafeByteOperations.UnsafeWrap(ModelJson.Encode(result)),
                 Index = proposed.Index,
+                Committed = new() { Index = committed.Index, Term = committed.Term },
             };
         }
         catch (JsonException unreadable)
@@ -50,7 +52,9 @@ public class PeerService(ClusterStore store) : Peer.PeerBase
         ArgumentNullException.ThrowIfNull(context);
         try
         {
-            return new ReadIndexReply { Index = await store.ReadIndexHereAsync(context.CancellationToken) };
+            return request.AllowUnconfirmed && store.CommittedAsLeader() is { } last
+                ? new ReadIndexReply { Index = last.Index, UnconfirmedTerm = last.Term }
+                : new ReadIndexReply { Index = await store.ReadIndexHereAsync(context.CancellationToken) };
         }
         catch (StoreUnavailableException unavailable)
         {

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Orchestrator.Contracts.Security;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
@@ -10,6 +11,7 @@ namespace Orchestrator.Store;
 /// </summary>
 sealed class ReplicatedCluster(int historyRevisions, TimeSpan historyAge, long historyBytes, KeyFile? keys = null, MemoryBudget? memory = null) : IReplicatedState
 {
+    readonly ConcurrentDictionary<string, Forwarded> _forwarded = new();
     ClusterState _current = ClusterState.Empty;
     long _commandsApplied;
     long _obsoleteIndex;
@@ -32,6 +34,9 @@ sealed class ReplicatedCluster(int historyRevisions, TimeSpan historyAge, long h
     /// <exception cref="MissingKeyException">This server lacks it.</exception>
     public EncryptionKey? ActiveKey(ClusterState state) => SecretRecords.ActiveKeyId(state) is { } id ? Key(id) : null;
 
+    /// <summary>Catches the result of a command that this server sends to the leader, which therefore need not return the objects.</summary>
+    public Forwarded Await(string requestId) => _forwarded[requestId] = new(this, requestId);
+
     public object? Apply(ReadOnlySpan<byte> entry, long index, object? meaning)
     {
         var keyId = Batch.KeyIdOf(entry);
@@ -49,6 +54,7 @@ sealed class ReplicatedCluster(int historyRevisions, TimeSpan historyAge, long h
         {
             var transition = StateMachine.Apply(state, commands[i]);
             results[i] = transition.Result;
+            if (_forwarded.TryGetValue(commands[i].RequestId, out var forwarded)) forwarded.Result ??= transition.Result;
             if (transition.Next.Revision != state.Revision)
             {
                 // Without the answers, which nobody reads in the past: they would keep every one alive.
@@ -118,4 +124,12 @@ sealed class ReplicatedCluster(int historyRevisions, TimeSpan historyAge, long h
     }
 
     EncryptionKey Key(string id) => keys?[id] ?? throw new MissingKeyException([id], []);
+
+    public sealed class Forwarded(ReplicatedCluster cluster, string requestId) : IDisposable
+    {
+        /// <summary>Null until the command is applied here; also if a snapshot brought it.</summary>
+        public ApplyResult? Result { get; set; }
+
+        public void Dispose() => cluster._forwarded.TryRemove(KeyValuePair.Create(requestId, this));
+    }
 }

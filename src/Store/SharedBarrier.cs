@@ -4,14 +4,14 @@ namespace Orchestrator.Store;
 /// One read barrier for all reads that wait for one. A read takes the next barrier to start, never the one under way:
 /// that one may have been confirmed before the read began.
 /// </summary>
-sealed class SharedBarrier(Func<Task<long>> barrier)
+sealed class SharedBarrier<T>(Func<Task<T>> barrier)
 {
     readonly Lock _access = new();
 
-    Task<long>? _running;
-    Task<long>? _next;
+    Task<T>? _running;
+    Task<T>? _next;
 
-    public Task<long> NextAsync()
+    public Task<T> NextAsync()
     {
         lock (_access)
         {
@@ -24,7 +24,7 @@ sealed class SharedBarrier(Func<Task<long>> barrier)
         }
     }
 
-    async Task<long> AfterAsync(Task<long> running)
+    async Task<T> AfterAsync(Task<T> running)
     {
         await ((Task)running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         lock (_access)

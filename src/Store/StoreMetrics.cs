@@ -15,27 +15,15 @@ static class StoreMetrics
     static readonly UpDownCounter<int> Leads = Meter.CreateUpDownCounter<int>("store.leads", null, "1 while this server is the leader");
     static readonly UpDownCounter<int> WatchersNow = Meter.CreateUpDownCounter<int>("store.watchers", null, "Open watches");
 
-    static readonly AsyncLocal<bool> IsMuted = new();
-
-    /// <summary>Leaves out the stores that the calling async method opens.</summary>
-    public static void Mute() => IsMuted.Value = true;
-
     public static void Applied(TimeSpan took)
     {
-        if (IsMuted.Value) return;
         Entries.Add(1);
         ApplyTime.Record(took.TotalMilliseconds);
     }
 
-    public static void Proposed(int commands)
-    {
-        if (!IsMuted.Value) Batch.Record(commands);
-    }
+    public static void Proposed(int commands) => Batch.Record(commands);
 
-    public static void Leading(bool now)
-    {
-        if (!IsMuted.Value) Leads.Add(now ? 1 : -1);
-    }
+    public static void Leading(bool now) => Leads.Add(now ? 1 : -1);
 
     public static void Watching(bool now) => WatchersNow.Add(now ? 1 : -1);
 }

@@ -49,7 +49,7 @@ sealed class ScriptedLog(IReplicatedState state) : IStateLog
     public IPEndPoint Self => Here;
     public IReadOnlyList<IPEndPoint> Members => [Here];
     public IPEndPoint? Leader { get; set; } = Here;
-    public long Term => 1;
+    public long Term { get; set; } = 1;
     public long AppliedIndex { get; private set; }
     public Task<Exception> Failed => _failed.Task;
 
@@ -61,15 +61,16 @@ sealed class ScriptedLog(IReplicatedState state) : IStateLog
 
     public Task<Leadership> WaitForLeadershipAsync(CancellationToken token) => Task.FromResult(new Leadership(1, CancellationToken.None));
 
-    public async Task<object?> ProposeAsync(ReadOnlyMemory<byte> entry, object? meaning, CancellationToken token)
+    public async Task<object?> ProposeAsync(ReadOnlyMemory<byte> entry, object? meaning, long? term, CancellationToken token)
     {
         await Gate.WaitAsync(token);
         lock (_applying)
         {
+            var isStale = (term ?? Term) != Term;
             BeforeNextProposal?.Invoke();
             BeforeNextProposal = null;
             var fate = Fates.Count > 0 ? Fates.Dequeue() : Fate.Applied;
-            if (fate is Fate.NotLeader) throw new NotLeaderException(null);
+            if (fate is Fate.NotLeader || isStale) throw new NotLeaderException(null);
             if (fate is Fate.LostBeforeApplied) throw new OutcomeUnknownException("lost before it was applied");
             EntrySizes.Add(Batch.Split(entry.Span).Count);
             var result = state.Apply(entry.Span, ++AppliedIndex, meaning);

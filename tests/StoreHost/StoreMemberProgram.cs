@@ -195,7 +195,7 @@ static class StoreMemberProgram
                     Say($"{number} {StoreText.Of(await store.WriteAsync(ModelJson.Decode<Command>(Convert.FromBase64String(argument))))}");
                     break;
                 case "objects":
-                    Say($"{number} {StoreText.Of(await store.ReadAsync(), prefix: argument)}");
+                    Say($"{number} {StoreText.Of(await DecidedReads.ReadAsync(store), prefix: argument)}");
                     break;
                 case "follow":
                     await foreach (var revision in store.WatchAsync(long.Parse(argument))) Say($"{number} {StoreText.Of(revision)}");

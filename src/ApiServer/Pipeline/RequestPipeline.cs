@@ -67,36 +67,15 @@ public sealed class RequestPipeline(
         {
             for (var attempt = 1; ; attempt++)
             {
-                // Requests that share a read barrier would otherwise be decided one after the other, on its thread.
-                var state = await store.ReadAsync(token).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-                var earlier = EarlierResult(state, request.RequestId);
-                var decision = await DecideAsync(request, state, isRepeat: earlier is not null, token);
-                if (earlier is not null)
-                    return new WriteOutcome(state, decision, earlier.Revision, StoredIn(state, decision));
-
-                var command = new Command(
-                    CommandId(request.RequestId, attempt),
-                    clock.GetUtcNow(),
-                    request.Caller.Author
-                )
-                {
-                    Operations = [.. request.Preconditions, .. decision.Operations],
-                };
-                var result = await CommitAsync(request, state, command, token);
-                if (result is Applied applied)
-                    return new WriteOutcome(
-                        state,
-                        decision,
-                        applied.Revision,
-                        await StoredAsync(decision, applied, token)
-                    );
-                if (attempt == MaxAttempts || Contested(request, state, decision, result) is not { } key)
-                    throw new NotAppliedException(result);
+                var (outcome, key, reviewed) = await store.DecideAsync(
+                    basis => TryAsync(request, basis, attempt, token),
+                    token
+                );
+                if (outcome is not null)
+                    return outcome;
                 if (turn is not null)
                     continue;
-                var next = _turns[
-                    (uint)key.GetHashCode() % Turns + (decision.Steps.Any(step => step.WasReviewed) ? Turns : 0)
-                ];
+                var next = _turns[(uint)key.GetHashCode() % Turns + (reviewed ? Turns : 0)];
                 await next.WaitAsync(token);
                 turn = next;
             }
@@ -129,7 +108,9 @@ public sealed class RequestPipeline(
             Fence = fence,
             Operations = AdmissionChain.Admit(Decode(request, state, isRepeat: false), _admission).Operations,
         };
-        return CommitAsync(request, state, command, token);
+        return IsEmpty(command)
+            ? Task.FromResult<ApplyResult>(new Applied(state.Revision, []))
+            : store.WriteAsync(command, token);
     }
 
     /// <summary>Admits an object that a controller has made from a user's template. Nothing is written.</summary>
@@ -186,6 +167,29 @@ public sealed class RequestPipeline(
         return request.Warnings;
     }
 
+    async Task<Attempt> TryAsync(WriteRequest request, Basis basis, int attempt, CancellationToken token)
+    {
+        var state = basis.State;
+        var earlier = EarlierResult(state, request.RequestId);
+        var decision = await DecideAsync(request, state, isRepeat: earlier is not null, token);
+        if (earlier is not null)
+            return new(new(state, decision, earlier.Revision, StoredIn(state, decision)));
+
+        var command = new Command(CommandId(request.RequestId, attempt), clock.GetUtcNow(), request.Caller.Author)
+        {
+            Operations = [.. request.Preconditions, .. decision.Operations],
+        };
+        var result =
+            request.DryRun ? StateMachine.Apply(state, command).Result
+            : IsEmpty(command) ? new Applied(state.Revision, [])
+            : await basis.WriteAsync(command, token);
+        if (result is Applied applied)
+            return new(new(state, decision, applied.Revision, await StoredAsync(decision, applied, token)));
+        return attempt < MaxAttempts && Contested(request, state, decision, result) is { } key
+            ? new(null, key, decision.Steps.Any(step => step.WasReviewed))
+            : throw new NotAppliedException(result);
+    }
+
     async ValueTask<Decision> DecideAsync(
         WriteRequest request,
         ClusterState state,
@@ -230,25 +234,23 @@ public sealed class RequestPipeline(
         return draft;
     }
 
-    async Task<ApplyResult> CommitAsync(
-        WriteRequest request,
-        ClusterState state,
-        Command command,
-        CancellationToken token
-    )
-    {
-        if (request.DryRun)
-            return StateMachine.Apply(state, command).Result;
-        if (command is { Operations.Count: 0, Fence: null })
-            return new Applied(state.Revision, []);
-        return await store.WriteAsync(command, token);
-    }
+    static bool IsEmpty(Command command) => command is { Operations.Count: 0, Fence: null };
 
     async Task<IReadOnlyList<Resource?>> StoredAsync(Decision decision, Applied applied, CancellationToken token)
     {
-        // The store repeated the command after a lost response, and remembers no objects.
+        // The store repeated the command after a lost response, or this server lags.
         if (applied.Resources.Count == 0 && decision.Operations.Any(HasResult))
-            return StoredIn(await store.ReadAsync(token), decision);
+        {
+            try
+            {
+                return StoredIn(await store.ReadAsync(token), decision);
+            }
+            catch (NoLeaderException lost)
+            {
+                throw new OutcomeUnknownException("it was committed, but its result can't be read here.", lost);
+            }
+        }
+
         List<Resource?> stored = [];
         var next = 0;
         foreach (var step in decision.Steps)
@@ -305,4 +307,7 @@ public sealed class RequestPipeline(
         requestId.Length == 0 ? Guid.NewGuid().ToString("N")
         : attempt == 1 ? requestId
         : $"{requestId}/{attempt}";
+
+    /// <param name="Outcome">Null if another writer was faster with the contested object.</param>
+    sealed record Attempt(WriteOutcome? Outcome, ResourceKey Contested = default, bool WasReviewed = false);
 }

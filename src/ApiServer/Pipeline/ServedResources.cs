@@ -47,8 +47,10 @@ public sealed class ServedResources(ClusterStore store)
             waiting.CancelAfter(CatchUpTimeout);
         try
         {
-            if (isUnknown || store.Leader is not null)
+            if (isUnknown)
                 await store.ReadAsync(waiting.Token);
+            else if (store.Leader is not null)
+                await store.ReadUnconfirmedAsync(waiting.Token);
         }
         catch (OperationCanceledException) when (!token.IsCancellationRequested)
         {

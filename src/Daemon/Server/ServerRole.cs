@@ -21,11 +21,9 @@ namespace Orchestrator.Daemon.Server;
 /// <summary>Adds the store, the API and the control plane to the daemon.</summary>
 sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILoggerFactory logs) : IServerRole
 {
-    readonly StartupProfile _profile = new(settings.RunDirectory);
     PeerClients? _peers;
     ServerCertificate? _certificate;
     Parts? _opened;
-    ElectionWarmUpTask? _warmUp;
 
     public bool HasLeader => Opened.Store.Leader is not null;
 
@@ -99,7 +97,6 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
         Gate gate = new(membership.Files, logs);
         var options = StoreSettings.Of(settings, new ServerTls(gate, "Raft"), membership.HasJoined);
         _opened = new(await OpenStoreAsync(membership, options, _peers, agent, token), _peers, gate, membership);
-        _warmUp = new(_opened.Store, options, settings.RunDirectory, logs.CreateLogger("orchd"));
         _certificate.Store = _opened.Store;
         _certificate.Update(); // after the store, which rejects a start at a wrong address
     }
@@ -166,14 +163,7 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
         );
     }
 
-    public void Map(WebApplication app)
-    {
-        app.MapControlPlane();
-
-        // Saving it stalls the process. Once this server is up, the next one of a rolling restart may stop.
-        if (!IsSoleMember)
-            app.Lifetime.ApplicationStarted.Register(_profile.Save);
-    }
+    public void Map(WebApplication app) => app.MapControlPlane();
 
     public Task PrintJoinCommandsAsync(IServiceProvider services, CancellationToken token) =>
         JoinCommands.PrintAsync(settings, services.GetRequiredService<ClusterAuthority>(), token);
@@ -190,15 +180,10 @@ sealed partial class ServerRole(ServerSettings settings, AuditFile? audit, ILogg
     [LoggerMessage(2006, LogLevel.Information, "No other server has taken over as the leader yet; stopping anyway")]
     static partial void LogNoSuccessor(ILogger log);
 
-    public async ValueTask CloseAsync()
-    {
-        await (_warmUp?.DisposeAsync() ?? default);
-        await Opened.Store.DisposeAsync();
-    }
+    public ValueTask CloseAsync() => Opened.Store.DisposeAsync();
 
     public void Dispose()
     {
-        _profile.Dispose();
         _peers?.Dispose();
         audit?.Dispose();
     }

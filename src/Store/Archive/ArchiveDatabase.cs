@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Google.Protobuf;
 using Microsoft.Data.Sqlite;
 using Orchestrator.Contracts;
@@ -122,7 +123,9 @@ sealed partial class ArchiveDatabase : IDisposable
             row.Flags,
             IdOf(row.Stream),
             row.KeyId,
-            row.Content.ToByteArray()
+            MemoryMarshal.TryGetArray(row.Content.Memory, out var part) && part.Count == part.Array?.Length
+                ? part.Array
+                : row.Content.ToByteArray()
         );
 
     public void Delete(long id) => _file.Run("DELETE FROM changes WHERE id = ?1", id);

@@ -1,9 +1,12 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 
 namespace Orchestrator.Store.Memory;
 
 /// <summary>Values that live as long as their keys, within a share of the budget. The older half is dropped at once.</summary>
-public sealed class BudgetedCache<TValue>
+public sealed class BudgetedCache<
+    [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TValue
+>
     where TValue : class
 {
     readonly MemoryBudget _budget;

@@ -19,7 +19,7 @@ static partial class LibraryProbe
     /// <exception cref="NotSupportedException">The library has changed in a way that has no safe fallback.</exception>
     public static void Run(ILogger log)
     {
-        // Native AOT has no complete interface maps. Only test programs compile the store with it.
+        // Native AOT has no complete interface maps, so this holds in the tests, which run the same pinned library on the JIT.
         if (RuntimeFeature.IsDynamicCodeSupported && UnsafelyInherited() is [_, ..] members)
         {
             throw new NotSupportedException(

@@ -19,7 +19,24 @@ sealed partial class RaftLog
     long _applied;
     long _erasedIndex;
 
+    // The latest that another member has called committed. This log may not have it yet.
+    volatile LogPosition? _learned;
+
     public long Committed => Volatile.Read(ref _committed);
+
+    public LogPosition LastCommitted
+    {
+        get
+        {
+            while (true)
+            {
+                var (index, snapshot) = (Committed, _machine.Snapshot);
+                if (index <= (snapshot?.Index ?? 0)) return new(snapshot?.Index ?? 0, snapshot?.Term ?? 0);
+                if (_entries.Find(index, index) is [var record]) return new(index, record.Term);
+                ThrowIfEnded(); // or else a newer snapshot has just replaced the entry
+            }
+        }
+    }
 
     /// <summary>So far the machine was fed. It may still be loading a snapshot.</summary>
     public long Applied => Volatile.Read(ref _applied);
@@ -46,6 +63,18 @@ sealed partial class RaftLog
         _commits.Writer.TryWrite(true);
         OnDisk(() => Failpoints.Reach(Failpoint.Committed));
         return count;
+    }
+
+    /// <inheritdoc cref="IStateLog.LearnCommitted"/>
+    public void LearnCommitted(LogPosition entry)
+    {
+        lock (_committing)
+        {
+            if (entry.Index <= _learned?.Index) return;
+            _learned = entry;
+        }
+
+        CommitLearned();
     }
 
     /// <exception cref="LogFailedException">It will never be applied here.</exception>
@@ -80,6 +109,14 @@ sealed partial class RaftLog
             _feeding.Release();
             _appending.Release();
         }
+    }
+
+    // One leader has made all entries of a term, so each that precedes a committed one is committed, with all before it.
+    void CommitLearned()
+    {
+        if (_learned is not { } known) return;
+        var index = long.Min(known.Index, Flushed);
+        if (index > Committed && _entries.Find(index, index)?[0].Term == known.Term) Commit(index);
     }
 
     long CommitFlushed(long index)

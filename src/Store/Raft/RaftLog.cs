@@ -124,6 +124,7 @@ sealed partial class RaftLog : IAsyncDisposable
             Failpoints.Reach(Failpoint.Flushing);
             OnDisk(() => _entries.Flush()); // also what an earlier request left, or this member wrote while it led
             Failpoints.Reach(Failpoint.Acknowledging);
+            CommitLearned();
         }
         finally
         {

@@ -46,9 +46,6 @@ public sealed partial class RaftStateLog : IElections
         }
     }
 
-    /// <summary>Completes once there is another member.</summary>
-    internal Task HasPeers => _growing.Task;
-
     /// <summary>Whether this member leads, and the others that respond are a majority.</summary>
     internal bool HasSuccessor => Self.Equals(Leader) && IsMajority(Others.Count(IsUp));
 

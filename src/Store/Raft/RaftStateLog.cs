@@ -93,6 +93,9 @@ public sealed partial class RaftStateLog : IStateLog
     public long AppliedIndex => _machine.AppliedIndex;
 
     /// <inheritdoc/>
+    public LogPosition Committed => _log.LastCommitted;
+
+    /// <inheritdoc/>
     public Task<Exception> Failed => _failed.Task;
 
     internal RaftLog Entries => _log;
@@ -186,9 +189,11 @@ public sealed partial class RaftStateLog : IStateLog
     }
 
     /// <inheritdoc/>
-    public async Task<object?> ProposeAsync(ReadOnlyMemory<byte> entry, object? meaning, CancellationToken token)
+    public async Task<object?> ProposeAsync(ReadOnlyMemory<byte> entry, object? meaning, long? term, CancellationToken token)
     {
         ThrowIfFailed();
+        var led = Interlocked.Read(ref _ledTerm);
+        if (term is { } only && only != led) throw new NotLeaderException(Leader);
         var (number, applied) = _proposals.Add(meaning);
         using var rented = MemoryPool<byte>.Shared.Rent(Proposals.HeadBytes + entry.Length); // the log copies it when it appends
         var framed = rented.Memory[..(Proposals.HeadBytes + entry.Length)];
@@ -196,7 +201,7 @@ public sealed partial class RaftStateLog : IStateLog
         entry.CopyTo(framed[Proposals.HeadBytes..]);
         try
         {
-            await _cluster.ReplicateAsync(new BinaryLogEntry { Content = framed, Term = Interlocked.Read(ref _ledTerm) }, token);
+            await _cluster.ReplicateAsync(new BinaryLogEntry { Content = framed, Term = led }, token);
             return applied.IsCompletedSuccessfully
                 ? applied.Result
                 : throw new OutcomeUnknownException("another leader's entry replaced it, or a snapshot included it.");
@@ -251,6 +256,9 @@ public sealed partial class RaftStateLog : IStateLog
         // On losing the leadership midway the library goes on as a follower, whose barrier confirms nothing.
         return lost.IsCancellationRequested ? throw new NotLeaderException(Leader) : _log.Committed;
     }
+
+    /// <inheritdoc/>
+    public void LearnCommitted(LogPosition entry) => _log.LearnCommitted(entry);
 
     /// <inheritdoc/>
     public void WantSnapshot() => _machine.WantSnapshot();

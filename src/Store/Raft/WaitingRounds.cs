@@ -17,17 +17,24 @@ static class WaitingRounds
     /// <summary>The answer to a round that is not sent: the library goes on from where the follower is, and counts it towards no commit.</summary>
     public static Result<ReplicationStatus> PassedOver { get; } = new() { Term = 0, Value = new ReplicationStatus { LastIndex = 0, Result = HeartbeatResult.Replicated } };
 
+    const string Process = "DotNext.Net.Cluster.Consensus.Raft.ReplicationUtils.ReplicationProcess`1";
+
+    const string Kept = "The dependencies of QueueOf keep these members.";
+
     /// <summary>False if the library's queue can't be read. Then no round is skipped, which is the library's own behaviour.</summary>
-    public static bool IsAvailable { get; } =
-        Type.GetType("DotNext.Net.Cluster.Consensus.Raft.ReplicationUtils.ReplicationProcess`1, DotNext.Net.Cluster") is { } process && QueueOf(process)?.FieldType.GetProperty(nameof(ChannelReader<>.Count)) is not null;
+    public static bool IsAvailable { get; } = Type.GetType($"{Process}, DotNext.Net.Cluster") is { } process && QueueOf(process).Count is not null;
 
     /// <summary>Whether another round waits behind the one that is about to be sent. That one is over then, since a leader begins the next only when it is.</summary>
     /// <param name="sender">The library's process of replication to one follower.</param>
-    [DynamicDependency(DynamicallyAccessedMemberTypes.PublicProperties, typeof(ChannelReader<>))]
-    public static bool AnyFor(object sender)
-    {
-        return QueueOf(sender.GetType()) is { } rounds && rounds.FieldType.GetProperty(nameof(ChannelReader<>.Count))?.GetValue(rounds.GetValue(sender)) is > 0;
-    }
+    public static bool AnyFor(object sender) => QueueOf(sender.GetType()) is ({ } rounds, { } count) && count.GetValue(rounds.GetValue(sender)) is > 0;
 
-    static FieldInfo? QueueOf(Type process) => process.GetField("reader", BindingFlags.NonPublic | BindingFlags.Instance); // of 6.12.0, which is pinned: a channel of an internal type
+    [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, Process, "DotNext.Net.Cluster")]
+    [DynamicDependency(DynamicallyAccessedMemberTypes.PublicProperties, typeof(ChannelReader<>))]
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Kept)]
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Kept)]
+    static (FieldInfo? Rounds, PropertyInfo? Count) QueueOf(Type process)
+    {
+        var rounds = process.GetField("reader", BindingFlags.NonPublic | BindingFlags.Instance); // of 6.12.0, which is pinned: a channel of an internal type
+        return (rounds, rounds?.FieldType.GetProperty(nameof(ChannelReader<>.Count)));
+    }
 }

@@ -47,7 +47,7 @@ sealed class InstantLog(
         return stores;
     }
 
-    public Task<object?> ProposeAsync(ReadOnlyMemory<byte> entry, object? meaning, CancellationToken token)
+    public Task<object?> ProposeAsync(ReadOnlyMemory<byte> entry, object? meaning, long? term, CancellationToken token)
     {
         lock (entries)
         {

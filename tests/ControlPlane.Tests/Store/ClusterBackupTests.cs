@@ -212,7 +212,7 @@ public sealed class ClusterBackupTests : IAsyncLifetime, IDisposable
 
         for (var count = 0; count < 6; count++)
         {
-            await WriteAsync([_store.Current.Put("count", count)]);
+            await WriteAsync([_store.Current.Put("count", $"{count}")]);
             _store.SaveLocalSnapshot(LocalSnapshots.Periodic);
         }
 

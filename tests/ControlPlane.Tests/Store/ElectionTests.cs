@@ -57,17 +57,6 @@ public sealed class ElectionTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task The_warm_up_elects_its_leaders_and_leaves_nothing()
-    {
-        var directory = Directory.CreateDirectory(_temp["warm-up"]);
-        await File.WriteAllTextAsync(Path.Combine(directory.FullName, "0"), "left by a server that was killed");
-        var server = Options(0, _endpoints[..1], Soon).WithTiming(new() { ElectionTimeout = Soon * 10 });
-        using CancellationTokenSource patience = new(Never);
-        await ElectionWarmUp.RunAsync(server, directory.FullName, patience.Token);
-        Assert.False(Directory.Exists(directory.FullName));
-    }
-
-    [Fact]
     public async Task A_follower_is_spare_only_while_all_members_respond()
     {
         for (var index = 0; index < 3; index++)

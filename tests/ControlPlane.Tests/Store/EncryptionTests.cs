@@ -114,7 +114,7 @@ public sealed class EncryptionTests : IAsyncLifetime, IDisposable
     {
         await RotateAsync();
         var late = new Command("late", DateTimeOffset.UtcNow, "user") { Operations = [new Create(SecretOf(Old))] };
-        await Store.Log.ProposeAsync(Batch.Join([Batch.Encode(late)]), null, default);
+        await Store.Log.ProposeAsync(Batch.Join([Batch.Encode(late)]), null, null, default);
 
         await EraseAsync();
 

@@ -37,7 +37,7 @@ public sealed class LibraryProbeTests
         await using var leader = await RaftStateLog.OpenAsync(Options(1, 2), new Tally(), log, patience.Token);
         await leader.WaitForLeadershipAsync(patience.Token);
 
-        await leader.ProposeAsync("entry"u8.ToArray(), null, patience.Token);
+        await leader.ProposeAsync("entry"u8.ToArray(), null, null, patience.Token);
 
         await Eventually.HoldsAsync(() => follower.Tally.Entries.Contains("entry"), "the follower applies the entry");
         Assert.Single(log.Messages, message => message.Contains(member, StringComparison.Ordinal));

@@ -31,6 +31,19 @@ public sealed class RaftLogTests : IDisposable
     }
 
     [Fact]
+    public async Task Another_members_commit_covers_only_entries_of_its_term_and_those_before_them()
+    {
+        await using var log = await OpenAsync(Five);
+        log.Log.LearnCommitted(new(Index: 4, Term: 2));
+        Assert.Equal(0, log.Log.Committed); // these may be replaced
+
+        await log.FollowAsync(3, "2:x");
+        Assert.Equal(new LogPosition(3, 2), log.Log.LastCommitted);
+        await log.FollowAsync(4, "2:y", "2:z");
+        Assert.Equal(new LogPosition(4, 2), log.Log.LastCommitted);
+    }
+
+    [Fact]
     public async Task Entries_of_another_term_take_the_place_of_what_was_never_committed()
     {
         await using var log = await OpenAsync(Five);

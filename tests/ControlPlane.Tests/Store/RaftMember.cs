@@ -53,7 +53,7 @@ sealed class RaftMember : IAsyncDisposable
     public async Task<int> WriteAsync(string entry)
     {
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(10));
-        return (int)(await Log.ProposeAsync(Encoding.UTF8.GetBytes(entry), null, patience.Token))!;
+        return (int)(await Log.ProposeAsync(Encoding.UTF8.GetBytes(entry), null, null, patience.Token))!;
     }
 
     public ValueTask DisposeAsync() => Log.DisposeAsync();

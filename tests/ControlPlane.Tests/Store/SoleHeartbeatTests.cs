@@ -28,14 +28,14 @@ public sealed class SoleHeartbeatTests
                 Join = true,
             }
         );
-        await first.Log.ProposeAsync("alone"u8.ToArray(), null, default);
+        await first.Log.ProposeAsync("alone"u8.ToArray(), null, null, default);
         Assert.True(first.Log.IsSoleMember);
         Assert.False(second.Log.IsSoleMember);
 
         var adding = first.Log.AddMemberAsync(second.Log.Self, default);
         await TickUntilAsync(() => adding.IsCompleted, "the new member");
         await adding;
-        var writing = first.Log.ProposeAsync("together"u8.ToArray(), null, default);
+        var writing = first.Log.ProposeAsync("together"u8.ToArray(), null, null, default);
 
         // Only a further round tells the follower of the last commit.
         await TickUntilAsync(() => second.Tally.Entries is ["alone", "together"], "the commit on the follower");

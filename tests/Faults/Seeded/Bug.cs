@@ -28,6 +28,15 @@ sealed record Bug(params Check[] CaughtBy)
     /// <summary>Whether a read waits until that index is applied.</summary>
     public bool WaitsForApplied { get; init; } = true;
 
+    /// <summary>It needs a longer history to show reliably.</summary>
+    public bool IsRare => !ChecksTerm || !ConfirmsTerm;
+
+    /// <summary>Whether an entry that is bound to a term is rejected in a later one.</summary>
+    public bool ChecksTerm { get; init; } = true;
+
+    /// <summary>Whether a member notices at a barrier that another has led meanwhile.</summary>
+    public bool ConfirmsTerm { get; init; } = true;
+
     public Func<ApplyResult, ApplyResult> Answered { get; init; } = static result => result;
 
     /// <summary>What a client gets to see.</summary>

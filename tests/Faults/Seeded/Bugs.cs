@@ -17,6 +17,8 @@ static class Bugs
         ["a read asks nobody what was acknowledged"] = _ => new Bug(Check.Witness, Check.BlackBox) { ReadIndex = _ => 0 },
         ["a read is told an old index"] = _ => new Bug(Check.Witness, Check.BlackBox) { ReadIndex = index => Math.Max(0, index - 2) },
         ["a read does not wait until it is applied"] = _ => new Bug(Check.Witness, Check.BlackBox) { WaitsForApplied = false },
+        ["a deposed leader's decision is committed in a later term"] = _ => new Bug(Check.Witness, Check.BlackBox) { ChecksTerm = false },
+        ["a deposed leader's decision without a write is confirmed"] = _ => new Bug(Check.Witness, Check.BlackBox) { ConfirmsTerm = false },
         ["a read answers with what another one read"] = _ => new Bug(Check.Witness, Check.BlackBox) { Shown = Torn() },
         ["a read shows a value that nobody wrote"] = chance => new Bug(Check.Witness, Check.BlackBox)
         {

@@ -24,7 +24,10 @@ sealed class MemoryLog : IStateLog
     public IPEndPoint Self { get; }
     public IReadOnlyList<IPEndPoint> Members => [Self];
     public IPEndPoint? Leader => Self;
-    public long Term => 1;
+    public long Term => Committed.Term;
+
+    /// <summary>As of when it last led. Like a leader that is cut off, it does not learn that it was deposed.</summary>
+    public LogPosition Committed { get; set; } = new(0, 0);
 
     /// <summary>Read without the log's lock: what it counts has been applied.</summary>
     public long AppliedIndex => Volatile.Read(ref _applied);
@@ -56,20 +59,20 @@ sealed class MemoryLog : IStateLog
         Volatile.Write(ref _applied, 0);
     }
 
-    public Task<object?> ProposeAsync(ReadOnlyMemory<byte> entry, object? meaning, CancellationToken token)
+    public Task<object?> ProposeAsync(ReadOnlyMemory<byte> entry, object? meaning, long? term, CancellationToken token)
     {
         try
         {
-            var result = (BatchResult)_shared.Append(this, entry.Span)!; // it returns what became of this very entry
+            var result = (BatchResult)_shared.Append(this, entry.Span, term)!; // it returns what became of this very entry
             return Task.FromResult<object?>(result with { Results = [.. result.Results.Select(_bug.Answered)] });
         }
-        catch (OutcomeUnknownException lost)
+        catch (StoreUnavailableException lost)
         {
             return Task.FromException<object?>(lost);
         }
     }
 
-    public Task<long> ReadIndexAsync(CancellationToken token) => Task.FromResult(_bug.ReadIndex(_shared.Length));
+    public Task<long> ReadIndexAsync(CancellationToken token) => Task.FromResult(_bug.ReadIndex(_shared.Confirm(this)));
 
     public Task WaitForAppliedAsync(long index, CancellationToken token)
     {

@@ -42,7 +42,7 @@ sealed class MemoryMember : IMember, IAsyncDisposable
         try
         {
             var reply = transaction.IsRead
-                ? Translation.Reply(transaction, StoreText.Of(await Store.ReadAsync()))
+                ? Translation.Reply(transaction, StoreText.Of(await DecidedReads.ReadAsync(Store)))
                 : Translation.Reply(await Store.WriteAsync(Translation.Command(transaction)));
 
             // A real member dies with its requests. This one survives, and a read could see its half-replayed state.

@@ -18,7 +18,7 @@ public sealed class SeededBugTests(ITestOutputHelper output)
     {
         var chance = new Chance(1);
         var seeded = Bugs.All[bug](chance);
-        var (findings, _) = await RunAsync(seeded, chance, seed: 1);
+        var (findings, _) = await RunAsync(seeded, chance, seed: 1, OperationsPerClient * (seeded.IsRare ? 8 : 1));
         output.WriteLine(findings.ToString());
         Assert.NotEmpty(seeded.CaughtBy);
         Assert.All(seeded.CaughtBy, check => Assert.True(Found(findings, check), $"not caught by {check}:\n{findings}"));
