@@ -80,8 +80,9 @@ sealed class ProxyHost(IngressOptions options, RouteConfigProvider routes, Sites
     static WebApplication Build(IngressOptions options, RouteConfigProvider routes, Sites sites, Challenges challenges, RequestCounts counts, AwaitedPods awaited, ILoggerFactory logs)
     {
         foreach (var member in PrivateMembers) member.WarnIfMissing(logs.CreateLogger<ProxyHost>());
-        var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { ApplicationName = "ingress", ContentRootPath = AppContext.BaseDirectory });
-        builder.Configuration.Sources.Clear();
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ApplicationName = "ingress", ContentRootPath = AppContext.BaseDirectory });
+        builder.WebHost.UseKestrelCore();
+        builder.Services.AddRoutingCore();
         builder.Services.AddSingleton(HandshakeOutcomes.Observing(logs));
         builder.Services.AddSingleton<HandshakeOutcomes>().AddSingleton<RequestOutcomes>().AddSingleton<RemovedRoutes>();
         builder.Services.AddSingleton<IProxyConfigProvider>(routes);
@@ -94,6 +95,7 @@ sealed class ProxyHost(IngressOptions options, RouteConfigProvider routes, Sites
         builder.Services.AddSingleton(awaited).AddSingleton<PodWaiter>();
         builder.Services.AddSingleton(routes);
         builder.Services.AddSingleton<PodSockets>().AddSingleton<SideRequests>().AddSingleton<TlsPassthrough>();
+        builder.Services.AddSingleton<RateLimitMiddleware.Limiter>().AddSingleton<MirrorMiddleware.Pending>();
         builder.Services.AddSingleton<BasicAuthenticator>().AddSingleton<ExternalAuthenticator>();
         builder.Services.AddSingleton<IConfigChangeListener>(awaited);
         builder.Services.AddSingleton<IConfigChangeListener>(routes); // the last to hear of a table, since it says that all go by it

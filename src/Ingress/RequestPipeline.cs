@@ -2,13 +2,12 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Orchestrator.Ingress.Listeners;
 using Orchestrator.Ingress.Middleware;
-using Orchestrator.Ingress.Middleware.Access;
 using Orchestrator.Ingress.Outcomes;
 using Orchestrator.Ingress.Routing;
 
 namespace Orchestrator.Ingress;
 
-/// <summary>All that happens to a request, in order. YARP's forwarder comes last.</summary>
+/// <summary>What happens to every request, in order. The <see cref="RouteSteps"/> of its route follow.</summary>
 static class RequestPipeline
 {
     public static void Build(WebApplication app, IngressOptions options, AccessLog? accessLog, bool hasHttp3)
@@ -35,33 +34,17 @@ static class RequestPipeline
         app.UseMiddleware<ForwardedHeaderFilter>();
 
         app.UseMiddleware<RoutingMiddleware>();
-        app.UseRouting(); // finds the endpoint set, and matches nothing
         app.UseMiddleware<RouteMetricsMiddleware>();
-        app.UseRequestTimeouts();
-        app.MapReverseProxy(proxy =>
-        {
-            proxy.UseMiddleware<BudgetMiddleware>();
-            proxy.UseMiddleware<ConnectionPolicyMiddleware>();
-            proxy.UseMiddleware<RateLimitMiddleware>();
-            proxy.UseMiddleware<RedirectMiddleware>();
-            proxy.UseMiddleware<CorsMiddleware>();
-            proxy.UseMiddleware<TimeoutMiddleware>();
-            proxy.UseMiddleware<NginxHeadersMiddleware>();
-            proxy.UseMiddleware<AuthenticationMiddleware>();
-            proxy.UseMiddleware<BodyLimitMiddleware>();
+        app.UseWhen(context => context.Entry().HasTimeout, branch => branch.UseRequestTimeouts());
+        app.Run(context => context.Entry().Endpoint!.RequestDelegate!(context)); // a route without one was rejected above
 
-            proxy.UseMiddleware<ConcurrencyMiddleware>();
-            proxy.Use(MissingServices.Use);
-            proxy.UseMiddleware<BackendChoiceMiddleware>();
-            proxy.UseMiddleware<WakeMiddleware>();
-            proxy.UseMiddleware<RewriteMiddleware>();
-            proxy.UseMiddleware<MirrorMiddleware>();
-            proxy.UseWhen(context => context.Entry().Route.Compress, branch => branch.UseResponseCompression());
-            proxy.UseMiddleware<RetryMiddleware>();
-            proxy.UseSessionAffinity();
-            proxy.UseLoadBalancing();
-            proxy.UsePassiveHealthChecks();
-            proxy.Use(ForwardingErrors.Use);
-        });
+        app.UseRouting(); // never reached, but would otherwise be put first
+        app.MapReverseProxy(proxy =>
+            proxy.Use(forwarder =>
+            {
+                RouteSteps steps = new(proxy, forwarder);
+                return context => (context.Entry().Steps ??= steps.For(context.Entry().Route))(context);
+            })
+        );
     }
 }

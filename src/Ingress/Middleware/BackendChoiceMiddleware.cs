@@ -18,6 +18,8 @@ sealed class BackendChoiceMiddleware(
         policy.Name == SessionAffinityConstants.Policies.HashCookie
     );
 
+    public static bool IsUsedBy(Route route) => route is not { Canary: null, FallbackBackend: "" };
+
     public Task InvokeAsync(HttpContext context)
     {
         var route = context.Entry().Route;

@@ -10,7 +10,12 @@ namespace Orchestrator.Ingress.Middleware;
 /// Sends a copy of a request to the route's mirrors once the request is done, so that a mirror can't delay it. Source:
 /// Gateway API, HTTPRequestMirrorFilter.
 /// </summary>
-sealed partial class MirrorMiddleware(RequestDelegate next, SideRequests requests, ILogger<MirrorMiddleware> log)
+sealed partial class MirrorMiddleware(
+    RequestDelegate next,
+    SideRequests requests,
+    MirrorMiddleware.Pending pending,
+    ILogger<MirrorMiddleware> log
+)
 {
     /// <summary>A request with a longer body is not mirrored.</summary>
     const int MaxBodyBytes = 1 << 20;
@@ -20,13 +25,8 @@ sealed partial class MirrorMiddleware(RequestDelegate next, SideRequests request
 
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>By namespace, so that a slow mirror costs no other its copies.</summary>
-    readonly ConcurrentDictionary<string, int> _pending = new();
-
     public Task InvokeAsync(HttpContext context) =>
-        context.Entry().Route.Mirrors.Count == 0 || context.Request.Headers.Upgrade.Count > 0
-            ? next(context)
-            : MirrorAsync(context);
+        context.Request.Headers.Upgrade.Count > 0 ? next(context) : MirrorAsync(context);
 
     async Task MirrorAsync(HttpContext context)
     {
@@ -76,7 +76,7 @@ sealed partial class MirrorMiddleware(RequestDelegate next, SideRequests request
     {
         try
         {
-            if (_pending.AddOrUpdate(@namespace, 1, static (_, count) => count + 1) > MaxPending)
+            if (pending.AddOrUpdate(@namespace, 1, static (_, count) => count + 1) > MaxPending)
                 return;
             using CancellationTokenSource timeout = new(Timeout);
             using var response = await requests.SendAsync(() => copy, backend, timeout.Token, attempts: 1);
@@ -88,11 +88,14 @@ sealed partial class MirrorMiddleware(RequestDelegate next, SideRequests request
         }
         finally
         {
-            _pending.AddOrUpdate(@namespace, 0, static (_, count) => count - 1);
-            _pending.TryRemove(KeyValuePair.Create(@namespace, 0));
+            pending.AddOrUpdate(@namespace, 0, static (_, count) => count - 1);
+            pending.TryRemove(KeyValuePair.Create(@namespace, 0));
             copy.Dispose();
         }
     }
+
+    /// <summary>The copies under way, by namespace, so that a slow mirror costs no other its copies.</summary>
+    public sealed class Pending : ConcurrentDictionary<string, int>;
 
     [LoggerMessage(3071, LogLevel.Debug, "Mirroring a request to {Backend} failed: {Problem}")]
     private static partial void LogFailed(ILogger log, string backend, string problem);

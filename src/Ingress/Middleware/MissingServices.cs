@@ -12,9 +12,8 @@ static class MissingServices
     /// <summary>For requests that have a route.</summary>
     public static RequestDelegate Use(RequestDelegate next) => context =>
     {
-        if (context.Entry().Route.Missing is not (> 0 and var part)) return next(context);
         if (context.GetReverseProxyFeature().Cluster.Config.SessionAffinity is { AffinityKeyName: var cookie } && context.Request.Cookies.ContainsKey(cookie)) return next(context);
-        if (Random.Shared.NextDouble() >= part) return next(context);
+        if (Random.Shared.NextDouble() >= context.Entry().Route.Missing) return next(context);
         var isGrpc = context.Request.ContentType?.StartsWith("application/grpc", StringComparison.Ordinal) == true;
         context.Response.StatusCode = isGrpc // its clients read 503 as UNAVAILABLE, which GRPCRoute asks for
             ? StatusCodes.Status503ServiceUnavailable

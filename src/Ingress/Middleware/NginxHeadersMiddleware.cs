@@ -1,5 +1,4 @@
 using Microsoft.AspNetCore.Http;
-using Orchestrator.Ingress.Routing;
 
 namespace Orchestrator.Ingress.Middleware;
 
@@ -8,8 +7,6 @@ sealed class NginxHeadersMiddleware(RequestDelegate next)
 {
     public Task InvokeAsync(HttpContext context)
     {
-        if (!context.Entry().Route.NginxHeaders)
-            return next(context);
         var (request, headers) = (context.Request, context.Request.Headers);
         headers["X-Forwarded-Port"] = $"{request.Host.Port ?? (request.IsHttps ? 443 : 80)}";
         headers.Remove("X_Scheme");

@@ -8,25 +8,9 @@ namespace Orchestrator.Ingress.Middleware;
 /// Limits the requests of each client (<see cref="Peers"/>) to an Ingress: 429 for our own annotation (RFC 6585), 503 for
 /// those of ingress-nginx, as there. Idle limiters are dropped by the framework.
 /// </summary>
-sealed class RateLimitMiddleware(RequestDelegate next) : IDisposable
+sealed class RateLimitMiddleware(RequestDelegate next, RateLimitMiddleware.Limiter limiter)
 {
-    /// <summary>Its timer wakes the process ten times a second, so it is made when a route first needs it.</summary>
-    readonly Lazy<PartitionedRateLimiter<Limit>> _limiter = new(() =>
-        PartitionedRateLimiter.Create<Limit, Limit>(Partition)
-    );
-
-    public Task InvokeAsync(HttpContext context) =>
-        // The limiter has one lock for all, so other routes keep away from it.
-        context.Entry().Route
-            is { RateLimit: 0, ClientLimits.Count: 0 }
-            ? next(context)
-            : LimitAsync(context, context.Entry());
-
-    public void Dispose()
-    {
-        if (_limiter.IsValueCreated)
-            _limiter.Value.Dispose();
-    }
+    public static bool IsUsedBy(Contracts.Route route) => route is not { RateLimit: 0, ClientLimits.Count: 0 };
 
     static RateLimitPartition<Limit> Partition(Limit limit) =>
         limit.PeriodSeconds == 0
@@ -38,8 +22,9 @@ sealed class RateLimitMiddleware(RequestDelegate next) : IDisposable
                     ReplenishmentPeriod = TimeSpan.FromSeconds((double)each.PeriodSeconds / each.Requests),
                 });
 
-    async Task LimitAsync(HttpContext context, RouteEntry entry)
+    public async Task InvokeAsync(HttpContext context)
     {
+        var entry = context.Entry();
         var (route, address) = (entry.Route, context.Connection.RemoteIpAddress);
         var client = Peers.NetworkOf(address);
         var limits = route
@@ -61,7 +46,7 @@ sealed class RateLimitMiddleware(RequestDelegate next) : IDisposable
         {
             foreach (var limit in limits)
             {
-                leases.Add(_limiter.Value.AttemptAcquire(limit));
+                leases.Add(limiter.Buckets.AttemptAcquire(limit));
                 if (leases[^1].IsAcquired)
                     continue;
                 context.Response.StatusCode = limit.Status;
@@ -77,5 +62,20 @@ sealed class RateLimitMiddleware(RequestDelegate next) : IDisposable
         }
     }
 
-    readonly record struct Limit(string Ingress, string Client, int Requests, int PeriodSeconds, int Burst, int Status);
+    /// <summary>For all routes. Its timer wakes the process ten times a second, so it is made when a route first needs it.</summary>
+    public sealed class Limiter : IDisposable
+    {
+        public PartitionedRateLimiter<Limit> Buckets { get; } = PartitionedRateLimiter.Create<Limit, Limit>(Partition);
+
+        public void Dispose() => Buckets.Dispose();
+    }
+
+    public readonly record struct Limit(
+        string Ingress,
+        string Client,
+        int Requests,
+        int PeriodSeconds,
+        int Burst,
+        int Status
+    );
 }

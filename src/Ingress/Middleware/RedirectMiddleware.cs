@@ -7,6 +7,9 @@ namespace Orchestrator.Ingress.Middleware;
 /// <summary>Responds for routes with a redirect, a fixed status or a maintenance page. Source: Gateway API, HTTPRequestRedirectFilter.</summary>
 sealed class RedirectMiddleware(RequestDelegate next)
 {
+    public static bool IsUsedBy(Route route) =>
+        route is not { Redirect: null, UrlRedirect: null, Maintenance: "", Status: 0 };
+
     public Task InvokeAsync(HttpContext context)
     {
         var entry = context.Entry();

@@ -6,12 +6,9 @@ namespace Orchestrator.Ingress.Middleware;
 /// <summary>Rewrites the path as nginx's <c>rewrite ... break</c> does.</summary>
 sealed class RewriteMiddleware(RequestDelegate next)
 {
-    public Task InvokeAsync(HttpContext context) =>
-        context.Entry().Route.RewriteTarget.Length == 0 ? next(context) : RewriteAsync(context, context.Entry());
-
-    async Task RewriteAsync(HttpContext context, RouteEntry entry)
+    public async Task InvokeAsync(HttpContext context)
     {
-        var request = context.Request;
+        var (request, entry) = (context.Request, context.Entry());
         var (path, query) = (request.Path, request.QueryString);
         var (target, groups) = (entry.Route.RewriteTarget, entry.PathRegex?.Match(path.Value ?? ""));
         var parts = target.Split('?', 2);

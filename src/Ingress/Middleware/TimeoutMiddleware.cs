@@ -6,10 +6,7 @@ namespace Orchestrator.Ingress.Middleware;
 /// <summary>Answers a request that took longer than its Ingress allows with 504, which the proxy takes for one that its client gave up.</summary>
 sealed class TimeoutMiddleware(RequestDelegate next)
 {
-    public Task InvokeAsync(HttpContext context) =>
-        context.GetReverseProxyFeature().Route.Config.Timeout is null ? next(context) : LimitedAsync(context);
-
-    async Task LimitedAsync(HttpContext context)
+    public async Task InvokeAsync(HttpContext context)
     {
         await next(context);
         if (context.Features.Get<IHttpRequestTimeoutFeature>()?.RequestTimeoutToken.IsCancellationRequested == true && !context.Response.HasStarted)

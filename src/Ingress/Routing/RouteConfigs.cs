@@ -103,7 +103,7 @@ static class RouteConfigs
         return metadata;
     }
 
-    static TimeSpan? TimeoutOf(Route route)
+    public static TimeSpan? TimeoutOf(Route route)
     {
         TimeSpan[] limits = [TimeSpan.FromSeconds(route.TimeoutSeconds), TimeSpan.FromMilliseconds(route.TimeoutMilliseconds)];
         var shortest = limits.Where(static limit => limit > TimeSpan.Zero).DefaultIfEmpty().Min();

@@ -45,6 +45,11 @@ sealed class RouteEntry(Route route, Endpoint? endpoint, Patterns patterns)
     /// <summary>Leads into YARP's pipeline. Null if YARP rejected the route.</summary>
     public Endpoint? Endpoint => endpoint;
 
+    /// <summary>Its <see cref="RouteSteps"/>, from its first request on.</summary>
+    public RequestDelegate? Steps { get; set; }
+
+    public bool HasTimeout { get; } = RouteConfigs.TimeoutOf(route) is not null;
+
     public bool IsBlocked => route.Blocked && route.GuardedBackend.Length == 0;
 
     public bool IsRestricted => route.Blocked || route.Access is not null;
