@@ -146,6 +146,7 @@ for commit in "${upgrades[@]}"; do
   filter=Run=upgrade
   if [ "$commit" != "${releases[-1]}" ] && [[ " ${releases[*]} " = *" $commit "* ]]; then filter=From=any; fi
   start_job run_tests "upgrade-${tree##*/}" Cluster $filter && wait_for_jobs
+  ORCH_EARLIER=$tree/artifacts/bin-minimal/orchd
   if [ "$commit" = "${releases[-1]}" ]; then start_job run_tests released-codec ApiServer.Tests Run=upgrade && wait_for_jobs; fi
 done
 

@@ -102,7 +102,7 @@ printf '%s\n' '# An unattended restart of orchd can fence pods. It replaces its 
   "\$nrconf{override_rc}{qr(^orchd-)} = 0;" >"$needrestart"
 # Under SELinux, systemd gives a service its own domain only if the program is labelled as one; below lib it is not.
 if [ -e /sys/fs/selinux/enforce ]; then
-  chcon -t bin_t "$prefix/lib/orchd/orchd" "$prefix/lib/orchd/orchd-node" || echo "label orchd as bin_t, or SELinux may keep it from starting" >&2
+  chcon -t bin_t "$prefix/lib/orchd/orchd" "$prefix/lib/orchd/orchd-node" "$prefix/lib/orchd/orchd-proxy" || echo "label orchd as bin_t, or SELinux may keep it from starting" >&2
 fi
 reload
 if [ -d /run/systemd/system ]; then

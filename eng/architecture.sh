@@ -34,8 +34,3 @@ need_toolchain() {
   fi
   toolchain=("-p:CppCompilerAndLinker=$machine-linux-gnu-gcc" "-p:ObjCopyName=$machine-linux-gnu-objcopy" "-p:MuslSpecs=$musl/specs")
 }
-
-# Prints where orchd is with the .NET runtime in it, for machines that have none.
-self_contained_orchd() {
-  published "orchd-self-contained-$(project_sources src/Daemon)" src/Daemon --self-contained -p:SelfContained=true -p:RestoreLockedMode=true
-}

@@ -11,7 +11,7 @@ need dpkg-dev help2man xz-utils
 emulator=()
 if $cross; then
   need qemu-user "libstdc++6-$arch-cross"
-  emulator=(env DOTNET_EnableWriteXorExecute=0 "qemu-$machine" -L "/usr/$machine-linux-gnu")
+  emulator=("qemu-$machine" -L "/usr/$machine-linux-gnu")
 fi
 
 out=artifacts/packages
@@ -27,11 +27,9 @@ for file in "$out"/*.deb; do
   [ ! -e "$file" ] || [ "$(dpkg-deb -f "$file" Version)" = "$package_version" ] || rm -f "$out"/*
 done
 
-built=$(self_contained_orchd)
 eng/notices.sh
-cp -R "$built" "$work/orchd"
-stamp_commit "$work/orchd/Orchestrator.Contracts.dll"
-install -m755 "$bin/orchd-node" "$work/orchd/"
+cp -R "$(published "orchd-proxy-$(project_sources src/ProxyDaemon)" src/ProxyDaemon -p:RestoreLockedMode=true)" "$work/orchd"
+install -m755 "$bin"/{orchd,orchd-node,libe_sqlite3.so} "$work/orchd/"
 rm -f "$work"/orchd/*.pdb "$work/orchd/libcoreclrtraceptprovider.so" # the latter is for tracing with LTTng, which would have to be installed
 
 man() { # PROGRAM SECTION WHAT ROOT

@@ -2,7 +2,7 @@
 # Records the fixtures of tests/Compatibility from the programs of a release: see "Released versions" in docs/design/store.md.
 # The clusters run in network namespaces without a route out. All keys in the fixtures are throwaway test keys.
 set -euo pipefail
-[ $# = 2 ] || { echo "usage: eng/release-fixtures.sh RELEASE DIRECTORY_WITH_ITS_PROGRAMS" >&2; exit 2; }
+[ $# = 2 ] || { echo "usage: eng/release-fixtures.sh RELEASE ITS_ARTIFACTS_BIN_MINIMAL" >&2; exit 2; }
 [ "$(id -u)" = 0 ] || { echo "recording runs containers: run it as root" >&2; exit 1; }
 release=$1
 bin=$(realpath "$2")

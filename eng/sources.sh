@@ -94,28 +94,27 @@ test_backend() {
   at=$(published "backend-$(project_sources tests/Backend)" tests/Backend) && echo "$at/backend"
 }
 
-# Builds the least that makes a cluster, in less than half the time of ./build.sh: orun, orchd and orch. Unless the
-# native orch is cached, it runs on the JIT and has no dashboard. Without orchd-node, orchd runs the same code itself.
+# Builds the least that makes a cluster, in a fifth of the time of ./build.sh: orun, and the other programs as the
+# compiler leaves them, for the JIT. Unless the native orch is cached, it has no dashboard.
 build_minimal() { # DIRECTORY PROGRESS_COMMAND
-  local out=$1 progress=$2 orun orchd orch stamp job
+  local out=$1 progress=$2 orun orch stamp job folders=(src/{Daemon,ProxyDaemon}) folder
   orun=(published "orun-$(project_sources src/Runtime)" src/Runtime -p:RestoreLockedMode=true)
-  orchd=(published "orchd-$(project_sources src/Daemon)" src/Daemon -p:RestoreLockedMode=true)
   orch=$cache/published/orch-$(project_sources src/Cli)-$(dashboard_sources)-$rid
-  stamp="${orun[1]} ${orchd[1]} $orch"
+  stamp="${orun[1]} $(project_sources src/Daemon) $(project_sources src/ProxyDaemon) $orch"
   if [ "$(cat "$out/.sources" 2>/dev/null)" != "$stamp" ]; then
-    "$progress" "Compiling the daemon and the container runtime"
+    "$progress" "Compiling the daemon, the command line and the container runtime"
     { "${orun[@]}" >/dev/null && "$progress" "The container runtime is compiled"; } &
     job=$!
-    "${orchd[@]}" >/dev/null || { wait "$job"; return 1; }
-    wait "$job" || return
-    if [ ! -d "$orch" ]; then
-      "$progress" "Compiling the command line"
-      orch=src/Cli/bin/Release/net10.0
-      compile msbuild src/Cli -restore -m -p:Configuration=Release -p:RestoreLockedMode=true -p:EmbedDashboard=false >&2 || return
-    fi
-    # The daemon's files come last, so that orch uses their precompiled libraries.
-    rm -rf "$out" && mkdir -p "$out" && find "$orch" -maxdepth 1 -type f -exec cp -t "$out" {} + &&
-      cp -R "$("${orun[@]}")/." "$out" && cp -R "$("${orchd[@]}")/." "$out" && echo "$stamp" >"$out/.sources" || return
+    [ -d "$orch" ] || folders+=(src/Cli)
+    rm -rf "$out" && mkdir -p "$out" || return
+    for folder in "${folders[@]}"; do
+      compile msbuild "$folder" -restore -m -p:Configuration=Release -p:RestoreLockedMode=true -p:EmbedDashboard=false >&2 &&
+        find "$folder/bin/Release/net10.0" -mindepth 1 -maxdepth 1 -not -name 'linux-*' -exec cp -R -t "$out" {} + ||
+        { wait "$job"; return 1; }
+    done
+    wait "$job" && cp -R "$("${orun[@]}")/." "$out" || return
+    [ ! -d "$orch" ] || cp "$orch/orch" "$out" || return
+    echo "$stamp" >"$out/.sources"
   fi
   [ -e "$out/orch.dll" ] || stamp_commit "$out/orch" || return
   stamp_commit "$out/orun" && stamp_commit "$out/Orchestrator.Contracts.dll"

@@ -34,7 +34,7 @@ quietly() { "$@" >/dev/null; }
 
 build_programs() {
   local program
-  for program in orun orchd orch orchd-node; do
+  for program in orun orchd orch orchd-node orchd-proxy; do
     ! needed "build:$program" || step "build $program" ./build.sh "$program" || return
   done
   ! needed build:member || step "build the store's test member" quietly native_member
@@ -52,7 +52,9 @@ build_others() {
 build_release() { # COMMIT
   local tree
   tree=$(tree_of "$1") || return
-  if [ "$release_bin" = bin ]; then "$tree/build.sh"; else (cd "$tree" && source eng/sources.sh && build_minimal "artifacts/$release_bin" true); fi
+  [ "$release_bin" != bin ] || "$tree/build.sh" || return
+  # Only this build has the assemblies whose codec is compared with ours.
+  [ "$1" != "${releases[-1]}" ] || (cd "$tree" && source eng/sources.sh && build_minimal artifacts/bin-minimal true)
 }
 
 fetch_programs() {

@@ -24,7 +24,7 @@ page() { "${inside[@]}" curl -sf -m 5 -H 'Host: hello.example' http://10.79.0.1/
 public_key() { guest /mnt/wg show all public-key; }
 rotated() { page && now=$(public_key) && [ "$now" != "$first" ]; }
 start_agent() {
-  guest systemd-run -q --collect -u "agent$SECONDS" -p KillMode=process -p Delegate=yes -E DOTNET_ROOT=/mnt/dotnet -E PATH=/usr/sbin:/usr/bin:/mnt \
+  guest systemd-run -q --collect -u "agent$SECONDS" -p KillMode=process -p Delegate=yes -E PATH=/usr/sbin:/usr/bin:/mnt \
     /mnt/bin/orchd agent --advertise 10.79.0.2 --join 10.79.0.1 --token "$token" "$@"
 }
 see() { # WHAT COMMAND...
@@ -48,9 +48,8 @@ clean_up() {
 ip netns add "$space"
 trap clean_up EXIT
 "${inside[@]}" sh -ec 'ip link set lo up; ip tuntap add lan mode tap; ip address add 10.79.0.1/24 dev lan; ip link set lan up'
-mkdir -p "$work/disk/dotnet"
+mkdir -p "$work/disk"
 cp -R "$bin" "$work/disk/bin"
-cp -R "$(dirname "$(realpath "$(command -v dotnet)")")"/{host,shared} "$work/disk/dotnet"
 cp "$(command -v wg)" "$work/disk"
 mkfs.ext4 -q -d "$work/disk" "$work/programs.img" 2G >/dev/null
 "${inside[@]}" qemu-system-x86_64 -accel tcg -cpu Westmere -m 1024 -display none -serial "file:$work/console" \
@@ -78,7 +77,7 @@ see "its key rotates" rotated
 see "the page is served with the new key" page
 guest "systemctl stop 'agent*'"
 see "and while its orchd is stopped" page
-see "orchd reset removes the interface" guest 'DOTNET_ROOT=/mnt/dotnet /mnt/bin/orchd reset --yes && ! ip link | grep orchwg'
+see "orchd reset removes the interface" guest '/mnt/bin/orchd reset --yes && ! ip link | grep orchwg'
 packets=$(tcpdump -nr "$work/capture" udp port 6444 2>/dev/null | wc -l)
 if [ "$packets" = 0 ] || grep -q 'Hello from pod' "$work/capture"; then echo "NOT SEEN: only encrypted pages" && exit 1; fi
 echo "ok  the capture has $packets WireGuard packets, and no page"

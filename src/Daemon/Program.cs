@@ -1,17 +1,13 @@
 using Orchestrator.Daemon.Commands;
-using Orchestrator.Daemon.Edge;
 using Orchestrator.Daemon.Hosting;
 using Orchestrator.Daemon.Server;
 using Orchestrator.NodeHost.Commands;
-using Orchestrator.NodeHost.Edge;
 using Orchestrator.NodeHost.Hosting;
 
 SocketThreads.OnePerCore();
 WorkerThreads.EnoughToWait();
-// Before the command line is built: the edge process has no options, and would load the control plane for them.
-return await StartFailures.Guarded(args is [EdgeProcesses.Subcommand, _, _] ? () => EdgeHost.RunAsync(EdgeIngress.StartAsync, AssemblyPreload.Run) : () =>
+return await StartFailures.Guarded(() =>
 {
-    if (args is ["server" or "dev", ..]) GcBudget.Ensure();
     var root = CommandTree.Create();
     var arguments = Configuration.Complete(root, args, Environment.GetEnvironmentVariables());
     var parsed = root.Parse(arguments);

@@ -30,11 +30,12 @@ public sealed class ArrowTests
         ["Cli"] = ["Model", "ApiMachinery", "Manifests", "Scheduler", "Contracts", "Oci", "Dockerfiles", "Compose", "Diagnosis", "Provisioning"],
         ["NodeHost"] = ["Model", "Contracts", "Oci", "NodeAgent"],
         ["NodeDaemon"] = ["NodeHost"],
-        ["Daemon"] = ["Model", "NodeHost", "Manifests", "ControlPlane", "NodeAgent", "Ingress", "Contracts", "Store", "ApiServer", "Oci", "ServerCore"],
+        ["ProxyDaemon"] = ["Contracts", "NodeAgent", "NodeHost", "Ingress"],
+        ["Daemon"] = ["Model", "NodeHost", "Manifests", "ControlPlane", "NodeAgent", "Contracts", "Store", "ApiServer", "Oci", "ServerCore"],
         ["Runtime"] = [],
     };
 
-    static readonly Dictionary<string, string> Programs = new() { ["Cli"] = "orch", ["Daemon"] = "orchd", ["NodeDaemon"] = "orchd-node", ["Runtime"] = "orun" };
+    static readonly Dictionary<string, string> Programs = new() { ["Cli"] = "orch", ["Daemon"] = "orchd", ["NodeDaemon"] = "orchd-node", ["ProxyDaemon"] = "orchd-proxy", ["Runtime"] = "orun" };
 
     /// <summary>By name. The pure logic of some modules is a project.</summary>
     static readonly Dictionary<string, string> Projects = Directory.EnumerateFiles(RepoRoot.Below("src"), "*.csproj", SearchOption.AllDirectories).ToDictionary(path => Path.GetFileNameWithoutExtension(path));

@@ -6,11 +6,13 @@ namespace Orchestrator.Architecture;
 
 public sealed class NativeProgramTests
 {
-    [Fact]
-    public void The_native_daemon_depends_on_no_server_code()
+    [Theory]
+    [InlineData("NodeDaemon")]
+    [InlineData("ProxyDaemon")]
+    public void The_programs_of_a_node_depend_on_no_server_code(string project)
     {
         // The lock file has the transitive closure, and a locked restore keeps it current.
-        var locked = JsonNode.Parse(File.ReadAllText(RepoRoot.Below("src", "NodeDaemon", "packages.lock.json")))!;
+        var locked = JsonNode.Parse(File.ReadAllText(RepoRoot.Below("src", project, "packages.lock.json")))!;
         var names = locked["dependencies"]!["net10.0"]!.AsObject().Select(each => each.Key).ToList();
 
         Assert.Contains("Orchestrator.NodeAgent", names, StringComparer.OrdinalIgnoreCase);
@@ -26,6 +28,11 @@ public sealed class NativeProgramTests
     [Theory]
     [InlineData("NodeAgent")]
     [InlineData("NodeHost")]
+    [InlineData("ApiServer")]
+    [InlineData("ServerCore")]
+    [InlineData("ControlPlane")]
+    [InlineData("Reconcile")]
+    [InlineData("Daemon")]
     public void Native_code_does_not_call_the_reflective_JsonArray_Add(string project)
     {
         using var image = ArrowTests.Open(project);

@@ -141,7 +141,7 @@ public sealed class EdgeTests
     }
 
     static List<int> EdgeProcesses(LanHost host) =>
-        [.. Leftovers.ProcessesNaming(host.RunDirectory).Intersect(Leftovers.ProcessesNaming("orchd\0edge\0"))];
+        [.. Leftovers.ProcessesNaming(host.RunDirectory).Intersect(Leftovers.ProcessesNaming("orchd-proxy\0edge\0"))];
 
     static async Task<IReadOnlyList<string>> ListenersAsync(LanHost host) =>
         (await host.Namespace.RunAsync("ss", "-Hltun")).Lines;

@@ -13,7 +13,9 @@ public sealed class NativeProgramTests
             Assert.Equal("1 0\n", (await Shell.TryAsync("sh", "-c", count, program)).Succeeded().Output);
     }
 
-    [Fact]
-    public async Task The_node_daemon_is_position_independent_for_ASLR() =>
-        Assert.Matches(@"Type: +DYN ", (await Shell.RunAsync("readelf", "--file-header", $"{Programs.Orchd}-node")).Output);
+    [Theory]
+    [InlineData("")]
+    [InlineData("-node")]
+    public async Task The_daemons_are_position_independent_for_ASLR(string suffix) =>
+        Assert.Matches(@"Type: +DYN ", (await Shell.RunAsync("readelf", "--file-header", Programs.Orchd + suffix)).Output);
 }

@@ -82,20 +82,6 @@ public sealed class StartTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_server_records_a_startup_profile_and_starts_with_a_truncated_one()
-    {
-        var profile = $"{Host.RunDirectory}/startup.profile";
-        Host.Start("server", "--advertise", Host.Address);
-        await Eventually.HoldsAsync(() => File.Exists(profile) && new FileInfo(profile).Length > 1000, "the profile", Host.LogTail);
-        await Host.KillAsync();
-        await File.WriteAllBytesAsync(profile, (await File.ReadAllBytesAsync(profile))[..1000]);
-
-        Host.Start("server", "--advertise", Host.Address);
-
-        await Eventually.HoldsAsync(async () => (await Host.CurlAsync("-f", "http://127.0.0.1:6443/readyz")).ExitCode == 0, "the server", Host.LogTail);
-    }
-
-    [Fact]
     public async Task Without_root_no_containers_are_run_and_no_foreign_directory_is_used()
     {
         string[] nobody = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"];

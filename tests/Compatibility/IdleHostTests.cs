@@ -1,4 +1,3 @@
-using Orchestrator.Daemon.Edge;
 using Orchestrator.NodeHost.Hosting;
 
 namespace Orchestrator.Compatibility;
@@ -69,15 +68,6 @@ public sealed class IdleHostTests
         var due = Enumerable.Range(1, 6).Where(check => collector.IsYoungDue((check * intervalKiB) << 10));
         Assert.Equal(expected, due.ToArray());
     }
-
-    [Fact]
-    public void The_edge_process_preloads_what_the_ingress_refers_to() =>
-        Assert.Empty(
-            typeof(Ingress.IngressOptions)
-                .Assembly.GetReferencedAssemblies()
-                .Select(name => name.Name)
-                .Intersect(AssemblyPreload.Unused)
-        );
 
     [Fact]
     public void A_server_that_may_not_pause_collects_in_the_background_for_a_while_after_a_burst()

@@ -9,7 +9,7 @@ namespace Orchestrator.ApiMachinery.Codec;
 /// <summary>Writes what <see cref="RecordWriter"/> writes, as upstream's protobuf message.</summary>
 public sealed class ProtobufWriter
 {
-    readonly ProtobufBuffer _output = new(2048);
+    readonly ProtobufBuffer _output = new(4096);
 
     ProtobufWriter() { }
 

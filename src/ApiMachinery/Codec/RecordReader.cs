@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Decoding;
@@ -37,13 +36,11 @@ public sealed class RecordReader
 
     static ReadResult Read(JsonObject document, FieldType type, bool isStored)
     {
-        var buffer = new ArrayBufferWriter<byte>(4096);
-        using var output = new Utf8JsonWriter(buffer, new() { SkipValidation = true });
-        var reader = new RecordReader(output, isStored);
+        using var scratch = new Scratch(default);
+        var reader = new RecordReader(scratch.Writer, isStored);
         reader.ReadRecord(document, type, null);
-        output.Flush();
         // Only the generated serializer can construct records under Native AOT.
-        var record = (Resource)JsonSerializer.Deserialize(buffer.WrittenSpan, type.Stored)!; // it is an object
+        var record = (Resource)JsonSerializer.Deserialize(scratch.Written, type.Stored)!; // it is an object
         return new(record, reader._errors, reader._ignored);
     }
 
@@ -56,29 +53,29 @@ public sealed class RecordReader
             var (name, value) = input.GetAt(i);
             if (type.Find(name) is not { } field)
                 ReadUndeclared(name, value, type, new(path, name));
-            else if (value is not null && !TryRead(value, field.Type, new(path, name)))
+            else if (value is not null && !TryRead(value, field.Type, path, name))
                 (wrong ??= []).Add(field);
         }
 
         foreach (var field in type.NeverAbsent)
         {
             if (input[field.Name] is null || wrong?.Contains(field) == true)
-                Complete(input, field, new(path, field.Name));
+                Complete(input, field, path);
         }
 
         _output.WriteEndObject();
     }
 
-    void Complete(JsonObject input, RecordField field, ValuePath path)
+    void Complete(JsonObject input, RecordField field, ValuePath? parent)
     {
         if (field.IsRequired)
         {
             if (input[field.Name] is null)
-                _errors.Add(new(ReadErrorKind.Required, path, field.Type, null));
-            WritePlaceholder(field.Type, path);
+                _errors.Add(new(ReadErrorKind.Required, new(parent, field.Name), field.Type, null));
+            WritePlaceholder(field.Type, parent, field.Name);
         }
         else if (field.IsPositional)
-            TryRead(RecordScalars.Zero(field.Type), field.Type, path);
+            TryRead(RecordScalars.Zero(field.Type), field.Type, parent, field.Name);
         else if (field.Default is { } value && (field.DefaultUnless is null || input[field.DefaultUnless] is null))
         {
             _output.WritePropertyName(field.Name);
@@ -87,22 +84,22 @@ public sealed class RecordReader
     }
 
     /// <summary>Writes the value, after its name if it has one, or else nothing.</summary>
-    bool TryRead(JsonNode? node, FieldType type, ValuePath path)
+    bool TryRead(JsonNode? node, FieldType type, ValuePath? parent, string? name, int index = 0)
     {
         if (RecordScalars.Fit(node ?? RecordScalars.InPlaceOfNull(type), type) is not { } value)
         {
-            _errors.Add(new(ReadErrorKind.WrongValue, path, type, node));
+            _errors.Add(new(ReadErrorKind.WrongValue, new(parent, name, index), type, node));
             return false;
         }
 
-        if (path.Name is not null)
-            _output.WritePropertyName(path.Name);
+        if (name is not null)
+            _output.WritePropertyName(name);
         if (type.Shape == FieldShape.Record)
-            ReadRecord(value.AsObject(), type, path);
+            ReadRecord(value.AsObject(), type, new(parent, name, index));
         else if (type.Shape == FieldShape.List)
-            ReadList(value.AsArray(), type.Element, path);
+            ReadList(value.AsArray(), type.Element, new(parent, name, index));
         else if (type.Shape == FieldShape.Map)
-            ReadMap(value.AsObject(), type.Element, path);
+            ReadMap(value.AsObject(), type.Element, new(parent, name, index));
         else if (type.Shape == FieldShape.Json)
             Copy(value, type);
         else
@@ -115,9 +112,8 @@ public sealed class RecordReader
         _output.WriteStartArray();
         for (var i = 0; i < items.Count; i++)
         {
-            ValuePath item = new(path, null, i);
-            if (!TryRead(items[i], element, item))
-                WritePlaceholder(element, item); // keeps the indexes of later errors
+            if (!TryRead(items[i], element, path, null, i))
+                WritePlaceholder(element, path, null, i); // keeps the indexes of later errors
         }
 
         _output.WriteEndArray();
@@ -129,16 +125,16 @@ public sealed class RecordReader
         for (var i = 0; i < entries.Count; i++)
         {
             var (key, value) = entries.GetAt(i);
-            TryRead(value, element, new(path, key));
+            TryRead(value, element, path, key);
         }
 
         _output.WriteEndObject();
     }
 
-    void WritePlaceholder(FieldType type, ValuePath path)
+    void WritePlaceholder(FieldType type, ValuePath? parent, string? name, int index = 0)
     {
         var known = _errors.Count;
-        TryRead(RecordScalars.Zero(type), type, path);
+        TryRead(RecordScalars.Zero(type), type, parent, name, index);
         _errors.RemoveRange(known, _errors.Count - known); // the client did not write it
     }
 

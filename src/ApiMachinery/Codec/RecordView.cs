@@ -1,10 +1,13 @@
 using System.Collections;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Decoding;
 using Orchestrator.ApiMachinery.Defaulting;
 using Orchestrator.ApiMachinery.Records;
 using Orchestrator.ApiMachinery.Schemas;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.Schema;
+using Orchestrator.Model.Values;
 
 namespace Orchestrator.ApiMachinery.Codec;
 
@@ -50,7 +53,7 @@ sealed class RecordView : TypedObject
 
     public override void Remove(string name) => At(name) = null;
 
-    private protected override void AddTo(string name, TreeObject element) =>
+    private protected override void AddTo(string name, TreeObject element, bool isShared) =>
         ((List<TypedObject>)At(name)!).Add(element); // the caller has made the list
 
     ref object? At(string name) => ref Values[Schema.Layout.PositionOf(name)];
@@ -89,6 +92,19 @@ sealed class RecordView : TypedObject
         {
             case { Type: SchemaType.Text } when value is string { Length: > 0 } or Enum:
                 return value.ToString();
+            case { Type: SchemaType.Integer32 } when value is int number and not 0:
+                return JsonScalars.Integer(number);
+            case { Type: SchemaType.Integer64 } when value is long number and not 0:
+                return JsonScalars.Integer(number);
+            case { Type: SchemaType.Map, Items.Type: SchemaType.Text }
+                when value is IReadOnlyDictionary<string, string> { Count: > 0 } texts:
+                return Sorted(texts, static text => text);
+            case { Type: SchemaType.Map, Items.Type: SchemaType.Quantity }
+                when value is IReadOnlyDictionary<string, Quantity> { Count: > 0 } amounts:
+                return Sorted(amounts, static amount => ExactQuantity.Canonicalize(amount.ToString()));
+            case { Items: { } entry } when value is IReadOnlyList<JsonElement> owners && _record is ObjectMeta:
+                // Managed fields are stored as they are shown, so they are never taken apart.
+                return new List<TypedObject>(owners.Select(each => new TreeObject(JsonObject.Create(each)!, entry))); // an object
             case { Type: SchemaType.Struct } when type.Shape == FieldShape.Record:
                 return Of(value, type, field.Schema, _decoder);
             case { Type: SchemaType.Array, Items: { Type: SchemaType.Struct } items }
@@ -100,6 +116,16 @@ sealed class RecordView : TypedObject
             default:
                 return Decode(StoredJson.Of(value, type), field);
         }
+    }
+
+    static JsonObject Sorted<T>(IReadOnlyDictionary<string, T> map, Func<T, string?> textOf)
+    {
+        var keys = map.Keys.ToArray();
+        Array.Sort(keys, StringComparer.Ordinal);
+        var json = new JsonObject();
+        foreach (var key in keys)
+            json.Add(key, textOf(map[key]) ?? "");
+        return json;
     }
 
     object? Decode(JsonNode? json, SchemaField field) => Wrap(_decoder.DecodeField(json, field), field.Schema);

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -54,10 +53,9 @@ public static class RecordWriter
             return tree.Json;
         }
 
-        var buffer = new ArrayBufferWriter<byte>(4096);
-        using (var writer = new Utf8JsonWriter(buffer, new() { SkipValidation = true }))
-            WriteRecord(writer, (RecordView)opened, plan, unneeded);
-        return JsonNode.Parse(buffer.WrittenSpan)!.AsObject(); // an object was written
+        using var scratch = new Scratch(default);
+        WriteRecord(scratch.Writer, (RecordView)opened, plan, unneeded);
+        return JsonNode.Parse(scratch.Written)!.AsObject(); // an object was written
     }
 
     static void WriteRecord(

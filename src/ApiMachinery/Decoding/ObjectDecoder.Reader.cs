@@ -49,8 +49,10 @@ public sealed partial class ObjectDecoder
         Span<bool> isRead = stackalloc bool[layout.Fields.Length];
         while (reader.Read() && reader.TokenType != JsonTokenType.EndObject)
         {
-            var name = JsonBody.ReadString(reader.ValueSpan);
-            var position = layout.PositionOf(name);
+            var position = reader.ValueIsEscaped
+                ? layout.PositionOf(JsonBody.ReadString(reader.ValueSpan))
+                : layout.PositionOf(reader.ValueSpan);
+            var name = position < 0 ? JsonBody.ReadString(reader.ValueSpan) : layout.Fields[position].Name;
             _path.Push(name);
             reader.Read();
             if (position < 0 || isRead[position])

@@ -45,6 +45,6 @@ public sealed class TreeObject(JsonObject json, Schema schema) : TypedObject(sch
         return all;
     }
 
-    private protected override void AddTo(string name, TreeObject element) =>
-        json[name]?.AsArray().Add((JsonNode)element.Json);
+    private protected override void AddTo(string name, TreeObject element, bool isShared) =>
+        json[name]?.AsArray().Add(isShared ? element.Json.DeepClone() : element.Json);
 }

@@ -38,13 +38,11 @@ public abstract class TypedObject(Schema schema)
         Find(name) ?? Put(name, ObjectDecoder.Decode([], Schema.Fields[name].Schema)).Ensure(name);
 
     /// <summary>Decodes an element and adds it to a list of structs.</summary>
-    public void Append(string name, JsonObject element)
-    {
-        if (!Has(name))
-            Put(name, new JsonArray());
-        var items = Schema.Fields[name].Schema.Items!; // a list
-        AddTo(name, new TreeObject(ObjectDecoder.Decode(element, items), items));
-    }
+    public void Append(string name, JsonObject element) =>
+        Append(name, ObjectDecoder.Decode(element, Schema.Fields[name].Schema.Items!), isShared: false); // a list
+
+    /// <summary>The same for a constant that is decoded and has no defaults.</summary>
+    public void AppendShared(string name, JsonObject element) => Append(name, element, isShared: true);
 
     /// <summary>Whether the field has Go's zero value, which for a pointer is only nil.</summary>
     public bool IsUnset(string name)
@@ -103,5 +101,12 @@ public abstract class TypedObject(Schema schema)
         Put(name, new JsonObject(merged.Select(each => KeyValuePair.Create(each.Key, each.Value?.DeepClone()))));
     }
 
-    private protected abstract void AddTo(string name, TreeObject element);
+    private protected abstract void AddTo(string name, TreeObject element, bool isShared);
+
+    void Append(string name, JsonObject decoded, bool isShared)
+    {
+        if (!Has(name))
+            Put(name, new JsonArray());
+        AddTo(name, new TreeObject(decoded, Schema.Fields[name].Schema.Items!), isShared); // a list
+    }
 }

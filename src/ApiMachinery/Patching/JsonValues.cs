@@ -67,7 +67,7 @@ public static class JsonValues
         return KindOf(left) == KindOf(right)
             && KindOf(left) switch
             {
-                JsonValueKind.String => TextOf(left) == TextOf(right),
+                JsonValueKind.String => SameText((JsonValue)left!, (JsonValue)right!), // strings are not null
                 JsonValueKind.Number => NumberText(left!) == NumberText(right!), // numbers are not null
                 _ => true,
             };
@@ -134,6 +134,20 @@ public static class JsonValues
     /// <summary>A string in quotes, for a message.</summary>
     public static string Quote(string text) => WriteText(new StringBuilder(), text, escapeHtml: false).ToString();
 
+    /// <summary>One field of a <see cref="Canonical"/> object.</summary>
+    internal static void WriteMember(StringBuilder json, string name, JsonNode? value) =>
+        Write(WriteText(json, name, escapeHtml: true).Append(':'), value);
+
+    // Without making a string of a parsed value.
+    static bool SameText(JsonValue left, JsonValue right) =>
+        (left.TryGetValue(out JsonElement one), right.TryGetValue(out JsonElement other)) switch
+        {
+            (true, true) => JsonElement.DeepEquals(one, other),
+            (true, false) => one.ValueEquals(TextOf(right)),
+            (false, true) => other.ValueEquals(TextOf(left)),
+            _ => TextOf(left) == TextOf(right),
+        };
+
     static bool IsReadable(JsonNode? node)
     {
         try
@@ -145,16 +159,23 @@ public static class JsonValues
             return false;
         }
 
-        static bool Visit(JsonNode? node, int levels) =>
-            node switch
+        static bool Visit(JsonNode? node, int levels)
+        {
+            for (var i = 0; node is JsonObject fields && i < fields.Count; i++)
+                if (levels == 0 || !Visit(fields.GetAt(i).Value, levels - 1))
+                    return false;
+            for (var i = 0; node is JsonArray items && i < items.Count; i++)
+                if (levels == 0 || !Visit(items[i], levels - 1))
+                    return false;
+            return KindOf(node) switch
             {
-                JsonObject fields => levels > 0 && fields.All(each => Visit(each.Value, levels - 1)),
-                JsonArray items => levels > 0 && items.All(each => Visit(each, levels - 1)),
-                _ when KindOf(node) == JsonValueKind.Number => double.IsFinite(
-                    double.Parse(node!.ToJsonString(), CultureInfo.InvariantCulture) // a number is not null
-                ),
-                _ => KindOf(node) != JsonValueKind.String || TextOf(node) is not null,
+                JsonValueKind.Object or JsonValueKind.Array => levels > 0,
+                JsonValueKind.Number => node!.AsValue().TryGetValue<long>(out _) // a number is not null
+                    || double.IsFinite(double.Parse(node.ToJsonString(), CultureInfo.InvariantCulture)),
+                JsonValueKind.String => TextOf(node) is not null,
+                _ => true,
             };
+        }
     }
 
     static StringBuilder Write(StringBuilder json, JsonNode? node)
@@ -168,7 +189,7 @@ public static class JsonValues
                 json.Append('{');
                 foreach (var (name, value) in fields.OrderBy(each => each.Key, StringComparer.Ordinal))
                 {
-                    Write(WriteText(json.Append(separator), name, escapeHtml: true).Append(':'), value);
+                    WriteMember(json.Append(separator), name, value);
                     separator = ",";
                 }
                 return json.Append('}');

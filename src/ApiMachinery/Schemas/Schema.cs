@@ -42,6 +42,8 @@ public sealed class Schema
     /// <summary>Set at the root of a custom resource, which is decoded, defaulted and published by it.</summary>
     public StructuralSchema? Structural { get; init; }
 
+    internal string[] SortedMapKeys => field ??= [.. ListMapKeys.Distinct().Order(StringComparer.Ordinal)];
+
     internal StructLayout Layout => field ??= new(Fields);
 }
 

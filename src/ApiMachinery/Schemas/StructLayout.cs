@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 
 namespace Orchestrator.ApiMachinery.Schemas;
@@ -7,6 +8,9 @@ sealed class StructLayout
 {
     /// <summary>Upstream's field numbers stay below 100.</summary>
     const int MaxProtobufNumber = 1023;
+
+    /// <summary>Longer than any of upstream's names.</summary>
+    const int MaxNameLength = 96;
 
     readonly Dictionary<string, int> _positions = [];
     readonly Dictionary<long, SchemaField?> _byProtobufPath = [];
@@ -38,6 +42,16 @@ sealed class StructLayout
 
     /// <summary>The index in <see cref="Fields"/>, or -1.</summary>
     public int PositionOf(string name) => _positions.TryGetValue(name, out var position) ? position : -1;
+
+    public int PositionOf(ReadOnlySpan<byte> utf8)
+    {
+        Span<char> name = stackalloc char[MaxNameLength];
+        return
+            Encoding.UTF8.TryGetChars(utf8, name, out var length)
+            && _positions.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(name[..length], out var position)
+            ? position
+            : -1;
+    }
 
     /// <param name="parent">0 in the struct's own message, or the <paramref name="path"/> of an inline struct.</param>
     /// <param name="field">Null if the number is that of an inline struct.</param>

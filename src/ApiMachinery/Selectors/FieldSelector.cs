@@ -5,6 +5,7 @@ using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiMachinery.Schemas;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Schema;
 
 namespace Orchestrator.ApiMachinery.Selectors;
 
@@ -12,8 +13,9 @@ namespace Orchestrator.ApiMachinery.Selectors;
 public sealed class FieldSelector
 {
     readonly List<Term> _terms;
+    readonly ResourceDefinition _kind;
 
-    FieldSelector(List<Term> terms) => _terms = terms;
+    FieldSelector(List<Term> terms, ResourceDefinition kind) => (_terms, _kind) = (terms, kind);
 
     public bool IsEmpty => _terms.Count == 0;
 
@@ -41,7 +43,7 @@ public sealed class FieldSelector
                         : $"field label not supported: {label}"
                 );
         }
-        return new(terms);
+        return new(terms, resource);
     }
 
     /// <summary>The value that every match has, or null. It lets a list use an index.</summary>
@@ -58,6 +60,9 @@ public sealed class FieldSelector
                 ("metadata.namespace", _) => resource.Namespace,
                 ("spec.nodeName", Pod pod) => pod.Spec.NodeName ?? "",
                 ("status.phase", Pod pod) => pod.Status.Phase.ToString(),
+                // Events have no defaults, and `describe` searches all of them once for each object.
+                (_, Unstructured { Kind: "Event" }) when _kind.IsBuiltIn && resource.ApiVersion == _kind.ApiVersion =>
+                    TextIn(resource, path),
                 _ => path.Split('.')
                     .Aggregate((JsonNode?)(document ??= present(resource)), (node, name) => (node as JsonObject)?[name])
                     ?.ToString()
@@ -79,6 +84,14 @@ public sealed class FieldSelector
                 return false;
         }
         return true;
+    }
+
+    static string TextIn(Resource stored, string path)
+    {
+        FieldView? field = null;
+        foreach (var name in path.Split('.'))
+            field = field?[name] ?? FieldView.Of(stored, name);
+        return field?.Text ?? "";
     }
 
     /// <summary>A built-in kind omits false and 0 from its JSON, but they can be selected.</summary>

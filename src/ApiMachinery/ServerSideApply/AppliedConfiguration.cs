@@ -98,6 +98,6 @@ static class AppliedConfiguration
             return item is JsonValue ? null : "the elements of a set must be scalars";
         if (item is not JsonObject)
             return "the elements of a keyed list must be objects";
-        return key.Text == "k:{}" ? $"omits all key fields ({string.Join(", ", list.ListMapKeys)})" : null;
+        return key.Name == "{}" ? $"omits all key fields ({string.Join(", ", list.ListMapKeys)})" : null;
     }
 }

@@ -32,8 +32,9 @@ readonly record struct FieldChanges(FieldSet Written, FieldSet Removed)
     static FieldChanges OfFields(JsonObject before, JsonObject after, Schema schema, bool isWritten)
     {
         var (written, removed) = (new FieldSet.Builder(), new FieldSet.Builder());
-        foreach (var (name, value) in after)
+        for (var i = 0; i < after.Count; i++)
         {
+            var (name, value) = after.GetAt(i);
             var changes = before.TryGetPropertyValue(name, out var old)
                 ? Between(old, value, schema.OfField(name))
                 : new(Everything(value, schema.OfField(name)), FieldSet.Empty);
@@ -41,21 +42,23 @@ readonly record struct FieldChanges(FieldSet Written, FieldSet Removed)
             written.Add(element, changes.Written);
             removed.Add(element, changes.Removed);
         }
-        foreach (var (name, old) in before)
-            if (!after.ContainsKey(name))
+        for (var i = 0; i < before.Count; i++)
+            if (before.GetAt(i) is var (name, old) && !after.ContainsKey(name))
                 removed.Add(PathElement.Field(name), Everything(old, schema.OfField(name)));
         return new(written.Build(isWritten), removed.Build(false));
     }
 
     static FieldChanges OfItems(JsonArray before, JsonArray after, Schema schema)
     {
+        if (before.Count == 0)
+            return new(Everything(after, schema).WithMember(false), FieldSet.Empty);
         var (written, removed) = (new FieldSet.Builder(), new FieldSet.Builder());
         var (old, current) = (PathElement.ItemsOf(before, schema), PathElement.ItemsOf(after, schema));
         foreach (var key in old.Concat(current).Select(group => group.Key).Distinct())
         {
             var changes = OfKey([.. old[key]], [.. current[key]], schema.OfItems());
-            written.Add(new(key), changes.Written);
-            removed.Add(new(key), changes.Removed);
+            written.Add(key, changes.Written);
+            removed.Add(key, changes.Removed);
         }
         return new(written.Build(false), removed.Build(false));
     }
@@ -74,13 +77,21 @@ readonly record struct FieldChanges(FieldSet Written, FieldSet Removed)
     /// <summary>A value and all its parts.</summary>
     static FieldSet Everything(JsonNode? value, Schema schema)
     {
-        var parts = new FieldSet.Builder();
+        var parts = new FieldSet.Builder((value as JsonObject)?.Count ?? (value as JsonArray)?.Count ?? 0);
         if (value is JsonObject fields && schema.HasGranularFields())
-            foreach (var (name, field) in fields)
+        {
+            for (var i = 0; i < fields.Count; i++)
+            {
+                var (name, field) = fields.GetAt(i);
                 parts.Add(PathElement.Field(name), Everything(field, schema.OfField(name)));
+            }
+        }
         else if (value is JsonArray items && schema.HasGranularItems())
-            foreach (var same in PathElement.ItemsOf(items, schema))
-                parts.Add(new(same.Key), EverythingOfKey([.. same], schema.OfItems()));
+        {
+            for (var i = 0; i < items.Count; i++)
+                parts.Add(PathElement.Item(items[i], schema), Everything(items[i], schema.OfItems()));
+        }
+
         return parts.Build(true);
     }
 

@@ -1,16 +1,18 @@
-using System.Text.Json.Nodes;
+using System.Text.Json;
+using Part = (
+    Orchestrator.ApiMachinery.ServerSideApply.PathElement Element,
+    Orchestrator.ApiMachinery.ServerSideApply.FieldSet Set
+);
 
 namespace Orchestrator.ApiMachinery.ServerSideApply;
 
 /// <summary>An immutable set of field paths, as a tree. A path can be in the set without its parent or its children.</summary>
 sealed class FieldSet
 {
-    const string Self = ".";
+    /// <summary>Sorted, and none is empty.</summary>
+    readonly Part[] _children;
 
-    // By PathElement.Text: collections of references are precompiled, and those of our structs are not.
-    readonly Dictionary<string, FieldSet> _children;
-
-    FieldSet(bool isMember, Dictionary<string, FieldSet> children) => (IsMember, _children) = (isMember, children);
+    FieldSet(bool isMember, Part[] children) => (IsMember, _children) = (isMember, children);
 
     public static FieldSet Empty { get; } = new(false, []);
 
@@ -20,13 +22,26 @@ sealed class FieldSet
     /// <summary>Whether the path of this node is in the set.</summary>
     public bool IsMember { get; }
 
-    public bool IsEmpty => !IsMember && _children.Count == 0;
+    public bool IsEmpty => !IsMember && !HasChildren;
 
-    public int Count => (IsMember ? 1 : 0) + _children.Values.Sum(child => child.Count);
+    public int Count => (IsMember ? 1 : 0) + _children.Sum(child => child.Set.Count);
 
-    public bool HasChildren => _children.Count > 0;
+    public bool HasChildren => _children.Length > 0;
 
-    public FieldSet this[PathElement element] => _children.TryGetValue(element.Text, out var child) ? child : Empty;
+    /// <summary>The levels of its FieldsV1.</summary>
+    public int Depth
+    {
+        get
+        {
+            var deepest = 0;
+            foreach (var (_, child) in _children)
+                deepest = Math.Max(deepest, child.Depth);
+            return deepest + 1;
+        }
+    }
+
+    public FieldSet this[PathElement element] =>
+        _children.AsSpan().BinarySearch(new Sought(element)) is >= 0 and var index ? _children[index].Set : Empty;
 
     /// <param name="paths">Dotted field names, such as <c>spec.replicas</c>.</param>
     public static FieldSet OfPaths(params IEnumerable<string> paths) =>
@@ -34,7 +49,7 @@ sealed class FieldSet
             paths.Select(path =>
                 Enumerable
                     .Reverse(path.Split('.'))
-                    .Aggregate(Leaf, (set, name) => new(false, new() { [PathElement.Field(name).Text] = set }))
+                    .Aggregate(Leaf, (set, name) => new(false, [(PathElement.Field(name), set)]))
             )
         );
 
@@ -43,102 +58,148 @@ sealed class FieldSet
         var all = sets.Where(set => !set.IsEmpty).ToList();
         if (all.Count < 2)
             return all.FirstOrDefault(Empty);
-        Dictionary<string, List<FieldSet>> groups = [];
-        foreach (var set in all)
-        foreach (var (element, child) in set._children)
-            if (!groups.TryAdd(element, [child]))
-                groups[element].Add(child);
         var union = new Builder();
-        foreach (var (element, group) in groups)
-            union.Add(new(element), group.Count == 1 ? group[0] : Union(group));
+        foreach (var same in all.SelectMany(set => set._children).GroupBy(child => child.Element, child => child.Set))
+            union.Add(same.Key, Union(same));
         return union.Build(all.Exists(set => set.IsMember));
     }
 
     /// <summary>Reads FieldsV1. Null if it is malformed.</summary>
-    public static FieldSet? Parse(JsonNode? fieldsV1) => ParseNode(fieldsV1)?.WithMember(false);
+    public static FieldSet? Parse(JsonElement fieldsV1) => ParseNode(fieldsV1)?.WithMember(false);
 
     public FieldSet Except(FieldSet other) =>
-        other.IsEmpty ? this : Select(IsMember && !other.IsMember, (element, set) => set.Except(other[element]));
+        other.IsEmpty
+            ? this
+            : Select(IsMember && !other.IsMember, other, static (other, element, set) => set.Except(other[element]));
 
     /// <summary>Also leaves out everything below the other set's paths.</summary>
     public FieldSet ExceptSubtrees(FieldSet other) =>
         other.IsMember ? Empty
         : other.IsEmpty ? this
-        : Select(IsMember, (element, set) => set.ExceptSubtrees(other[element]));
+        : Select(IsMember, other, static (other, element, set) => set.ExceptSubtrees(other[element]));
 
     public FieldSet Intersect(FieldSet other) =>
-        other.IsEmpty ? Empty : Select(IsMember && other.IsMember, (element, set) => set.Intersect(other[element]));
+        other.IsEmpty
+            ? Empty
+            : Select(IsMember && other.IsMember, other, static (other, element, set) => set.Intersect(other[element]));
 
     public FieldSet WithMember(bool isMember) => isMember == IsMember ? this : new(isMember, _children);
 
     /// <summary>A set with each child replaced; this one if nothing changes.</summary>
-    public FieldSet Select(bool isMember, Func<PathElement, FieldSet, FieldSet> replace)
+    public FieldSet Select<T>(bool isMember, T argument, Func<T, PathElement, FieldSet, FieldSet> replace)
     {
-        Dictionary<string, FieldSet>? changed = null;
-        foreach (var (element, child) in _children)
+        Part[]? changed = null;
+        var count = 0;
+        for (var i = 0; i < _children.Length; i++)
         {
-            var replaced = replace(new(element), child);
-            if (replaced.IsEmpty)
-                (changed ??= new(_children)).Remove(element);
-            else if (replaced != child)
-                (changed ??= new(_children))[element] = replaced;
+            var (element, child) = _children[i];
+            var replaced = replace(argument, element, child);
+            if (replaced != child)
+                changed ??= [.. _children];
+            if (!replaced.IsEmpty)
+                changed?[count] = (element, replaced);
+            count += replaced.IsEmpty ? 0 : 1;
         }
-        return changed is null ? WithMember(isMember) : new(isMember, changed);
+
+        return changed is null
+            ? WithMember(isMember)
+            : new(isMember, count < changed.Length ? changed[..count] : changed);
     }
 
     /// <summary>Such as <c>.spec.containers[name="web"].image</c>. At each level the members come first.</summary>
     public IEnumerable<string> Paths(string prefix = "")
     {
-        var elements = PathElement.Sorted(_children.Keys).Select(text => new PathElement(text)).ToList();
-        return elements
-            .Where(element => this[element].IsMember)
-            .Select(element => prefix + element)
-            .Concat(elements.Where(each => this[each].HasChildren).SelectMany(each => this[each].Paths(prefix + each)));
+        var children = InUpstreamOrder();
+        return children
+            .Where(child => child.Set.IsMember)
+            .Select(child => prefix + child.Element)
+            .Concat(children.SelectMany(child => child.Set.Paths(prefix + child.Element)));
     }
 
-    public JsonObject ToFieldsV1()
+    /// <summary>As FieldsV1.</summary>
+    public void WriteTo(Utf8JsonWriter writer)
     {
-        var json = new JsonObject();
+        writer.WriteStartObject();
         if (IsMember && HasChildren)
-            json[Self] = new JsonObject();
-        if (HasChildren)
-            foreach (var element in PathElement.Sorted(_children.Keys))
-                json[element] = _children[element].ToFieldsV1();
-        return json;
-    }
-
-    static FieldSet? ParseNode(JsonNode? node)
-    {
-        if (node is not JsonObject fields)
-            return node is null ? Leaf : null;
-        var children = new Builder();
-        for (var i = 0; i < fields.Count; i++)
         {
-            var (key, value) = fields.GetAt(i);
-            if (key == Self || PathElement.HasUnknownPrefix(key))
-                continue;
-            if (PathElement.Parse(key) is not { } element || ParseNode(value) is not { } child)
-                return null;
-            children.Add(element, child);
+            writer.WriteStartObject("."u8);
+            writer.WriteEndObject();
         }
-        return children.Build(children.IsEmpty || fields.ContainsKey(Self));
+
+        foreach (var (element, child) in InUpstreamOrder())
+        {
+            element.WriteTo(writer);
+            child.WriteTo(writer);
+        }
+
+        writer.WriteEndObject();
     }
 
-    public struct Builder
+    static FieldSet? ParseNode(JsonElement json)
     {
-        Dictionary<string, FieldSet>? _children;
+        if (json.ValueKind != JsonValueKind.Object)
+            return json.ValueKind is JsonValueKind.Null or JsonValueKind.Undefined ? Leaf : null;
+        var (children, isMember) = (new Builder(json.GetPropertyCount()), false);
+        foreach (var property in json.EnumerateObject())
+        {
+            if (property.NameEquals("."u8))
+                isMember = true;
+            else if (PathElement.Parse(property) is not { } element)
+                return null;
+            else if (!element.IsKnown)
+                continue;
+            else if (ParseNode(property.Value) is { } child)
+                children.Add(element, child);
+            else
+                return null;
+        }
 
-        public readonly bool IsEmpty => _children is null;
+        return children.Build(isMember || children.IsEmpty);
+    }
 
+    Part[] InUpstreamOrder() =>
+        _children.Length < 2 || Array.TrueForAll(_children, static child => child.Element.SortsAsText)
+            ? _children
+            : [.. _children.OrderBy(child => child.Element.SortKey(), PathElement.SortKeyOrder)];
+
+    /// <param name="capacity">How many children are expected.</param>
+    public struct Builder(int capacity)
+    {
+        Part[]? _children;
+        int _count;
+
+        public readonly bool IsEmpty => _count == 0;
+
+        /// <summary>An element that is added twice is owned as a whole, as list elements that share a key are.</summary>
         public void Add(PathElement element, FieldSet set)
         {
-            if (!set.IsEmpty)
-                (_children ??= [])[element.Text] = set;
+            if (set.IsEmpty)
+                return;
+            if (_children is null || _count == _children.Length)
+                Array.Resize(ref _children, Math.Max(Math.Max(capacity, 1), 2 * _count));
+            _children[_count++] = (element, set);
         }
 
-        public readonly FieldSet Build(bool isMember) =>
-            _children is not null ? new(isMember, _children)
-            : isMember ? Leaf
-            : Empty;
+        public readonly FieldSet Build(bool isMember)
+        {
+            if (_children is null)
+                return isMember ? Leaf : Empty;
+            _children.AsSpan(0, _count).Sort(static (one, other) => PathElement.Compare(one.Element, other.Element));
+            var unique = 1;
+            foreach (var child in _children.AsSpan(1.._count))
+            {
+                if (child.Element == _children[unique - 1].Element)
+                    _children[unique - 1].Set = Leaf;
+                else
+                    _children[unique++] = child;
+            }
+
+            return new(isMember, unique < _children.Length ? _children[..unique] : _children);
+        }
+    }
+
+    readonly struct Sought(PathElement element) : IComparable<Part>
+    {
+        public int CompareTo(Part other) => PathElement.Compare(element, other.Element);
     }
 }

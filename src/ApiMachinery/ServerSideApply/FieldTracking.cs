@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Decoding;
 using Orchestrator.ApiMachinery.Patching;
@@ -17,26 +18,46 @@ public static class FieldTracking
 
     const string ScaleVersion = "autoscaling/v1";
 
+    static readonly ConditionalWeakTable<ResourceDefinition, JsonObject> EmptyObjects = [];
+
     /// <summary>Records a create, update or patch. Both objects are decoded and defaulted.</summary>
     /// <param name="live">Null for a create.</param>
-    /// <param name="updated">Gets the new entries, and is returned.</param>
-    public static JsonObject Update(JsonObject? live, JsonObject updated, ResourceDefinition resource, FieldOwner owner)
+    /// <param name="updated">Loses its entries.</param>
+    /// <param name="stored">Those of the live object.</param>
+    public static FieldOwners Update(
+        JsonObject? live,
+        JsonObject updated,
+        Func<FieldOwners> stored,
+        ResourceDefinition resource,
+        FieldOwner owner
+    )
     {
-        var entries = owner.Subresource.Length > 0 ? ManagedFields.Read(live) : RequestedEntries(live, updated);
-        if (live is not null && entries.Count == 0)
-            return ManagedFields.Replace(updated, []);
-        entries = Reconciled(entries, resource);
-        return ManagedFields.Replace(
-            updated,
-            AfterUpdate(entries, live ?? EmptyObject(resource), updated, resource, owner)
-        );
+        var sent = FieldOwners.TakeFrom(updated);
+        var entries = ((owner.Subresource.Length > 0 ? null : sent) ?? stored()).Entries;
+        return live is not null && entries.Count == 0
+            ? FieldOwners.None
+            : new(AfterUpdate(Reconciled(entries, resource), live ?? EmptyObject(resource), updated, resource, owner));
     }
 
-    /// <summary>Merges a configuration into the live object. The result is not yet decoded or defaulted.</summary>
-    /// <param name="live">Null for a create.</param>
-    /// <param name="force">Takes fields from their owners instead of failing with a conflict.</param>
-    public static JsonObject Apply(
+    /// <summary>The same for objects that have their entries.</summary>
+    /// <param name="updated">Gets the new entries, and is returned.</param>
+    public static JsonObject Update(
         JsonObject? live,
+        JsonObject updated,
+        ResourceDefinition resource,
+        FieldOwner owner
+    ) =>
+        ManagedFields.Replace(
+            updated,
+            Update(live, updated, () => new(ManagedFields.Read(live)), resource, owner).Entries
+        );
+
+    /// <summary>Merges a configuration into the live object. The result is not yet decoded or defaulted.</summary>
+    /// <param name="live">Without its entries; null for a create.</param>
+    /// <param name="force">Takes fields from their owners instead of failing with a conflict.</param>
+    public static (JsonObject Merged, FieldOwners Owners) Apply(
+        JsonObject? live,
+        FieldOwners stored,
         JsonObject applied,
         ResourceDefinition resource,
         FieldOwner owner,
@@ -45,8 +66,8 @@ public static class FieldTracking
     {
         AppliedConfiguration.Validate(applied, resource);
         var (schema, reset) = (resource.Schema, UntrackedFields.Reset(resource, owner.Subresource));
-        var before = live is null ? EmptyObject(resource) : ManagedFields.Write(live, []);
-        var entries = Reconciled(ManagedFields.Read(live), resource);
+        var before = live ?? EmptyObject(resource);
+        var entries = Reconciled(stored.Entries, resource);
         if (live is not null && entries.Count == 0)
             entries = AfterUpdate(
                 [],
@@ -64,8 +85,11 @@ public static class FieldTracking
             isApply: true,
             StructuredMerge.FieldsOf(applied, schema).ExceptSubtrees(reset)
         );
-        var id = applier.Id;
-        var (last, others) = (entries.Find(entry => entry.Id == id), entries.FindAll(entry => entry.Id != id));
+        var id = applier.Identity;
+        var (last, others) = (
+            entries.Find(entry => entry.Identity == id),
+            entries.FindAll(entry => entry.Identity != id)
+        );
         var merged = StructuredMerge.Merge(before, applied, schema);
         if (last is not null && !last.Fields.Except(applier.Fields).IsEmpty)
         {
@@ -87,7 +111,7 @@ public static class FieldTracking
         };
         if (isKubectl)
             LastApplied.Refresh(merged, applied);
-        return ManagedFields.Write(merged, [.. others.Without(changes), applier]);
+        return (merged, new([.. others.Without(changes), applier]));
     }
 
     /// <summary>Records a write to <c>/scale</c> in the parent object.</summary>
@@ -164,14 +188,6 @@ public static class FieldTracking
         return one.Count - (one.ContainsKey(except) ? 1 : 0) == other.Count - (other.ContainsKey(except) ? 1 : 0);
     }
 
-    /// <summary>A client may replace or clear the entries. One that does not know them must not lose them.</summary>
-    static List<ManagedEntry> RequestedEntries(JsonObject? live, JsonObject updated)
-    {
-        if (ManagedFields.ListIn(updated) is [] or [JsonObject { Count: 0 }])
-            return [];
-        return ManagedFields.Read(updated) is { Count: > 0 } sent ? sent : ManagedFields.Read(live);
-    }
-
     static List<ManagedEntry> AfterUpdate(
         List<ManagedEntry> entries,
         JsonObject before,
@@ -197,7 +213,16 @@ public static class FieldTracking
                 : entry
         );
 
-    /// <summary>What a create is compared with. Nobody owns the fields that even an empty object has.</summary>
+    /// <summary>What a create is compared with. Nobody owns the fields that even an empty object has. It is only read.</summary>
     static JsonObject EmptyObject(ResourceDefinition resource) =>
-        ObjectDecoder.Decode(new() { ["apiVersion"] = resource.ApiVersion, ["kind"] = resource.Kind }, resource.Schema);
+        EmptyObjects.GetValue(resource, static each =>
+            Shared(ObjectDecoder.Decode(new() { ["apiVersion"] = each.ApiVersion, ["kind"] = each.Kind }, each.Schema))
+        );
+
+    // A node creates its children at the first read, which threads must not race for.
+    static JsonObject Shared(JsonObject json)
+    {
+        JsonValues.RequireReadable(json);
+        return json;
+    }
 }

@@ -20,7 +20,7 @@ static class Granularity
 
     /// <summary>Adds each declared field that has something of the set below it.</summary>
     public static FieldSet WithParentFields(this FieldSet set, Schema schema) =>
-        set.Select(set.IsMember, (element, child) =>
+        set.Select(set.IsMember, schema, static (schema, element, child) =>
             element.FieldName is { } name
                 ? child
                     .WithParentFields(schema.OfField(name))
@@ -35,7 +35,7 @@ static class Granularity
             return set;
         if (schema.IsAtomic || schema is { Type: SchemaType.Array, ListType: ListType.Atomic })
             return FieldSet.Leaf;
-        return set.Select(set.IsMember, (element, child) =>
+        return set.Select(set.IsMember, schema, static (schema, element, child) =>
             child.WithAtomicValuesWhole(element.FieldName is { } name ? schema.OfField(name) : schema.OfItems())
         );
     }

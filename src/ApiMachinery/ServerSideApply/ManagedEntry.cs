@@ -1,5 +1,6 @@
 using System.Globalization;
-using System.Text.Json.Nodes;
+using System.Text.Json;
+using Orchestrator.ApiMachinery.Codec;
 using Orchestrator.ApiMachinery.Patching;
 
 namespace Orchestrator.ApiMachinery.ServerSideApply;
@@ -22,6 +23,9 @@ sealed record ManagedEntry(
         $"{JsonValues.Quote(Manager)},{Operation},{JsonValues.Quote(IsApply ? "" : ApiVersion)}"
         + (Subresource is "" ? ";" : $",{Subresource}");
 
+    /// <summary>Equal where <see cref="Id"/> is.</summary>
+    public (string, bool, string, string) Identity => (Manager, IsApply, IsApply ? "" : ApiVersion, Subresource);
+
     /// <summary>What entries are sorted by: times are stored in whole seconds.</summary>
     public long Seconds => Time?.ToUnixTimeSeconds() ?? 0;
 
@@ -38,15 +42,14 @@ sealed record ManagedEntry(
         );
 
     /// <summary>Null if the entry is invalid.</summary>
-    public static ManagedEntry? Parse(JsonNode? entry)
+    public static ManagedEntry? Parse(JsonElement entry)
     {
-        if (
-            Text("operation") is not ("Apply" or "Update")
-            || Text("apiVersion") is ""
-            || Text("fieldsType") != "FieldsV1"
-        )
+        if (entry.ValueKind != JsonValueKind.Object)
             return null;
-        if (FieldSet.Parse(JsonValues.Field(entry, "fieldsV1")) is not { } fields)
+        var (operation, version) = (Text("operation"), Text("apiVersion"));
+        if (operation is not ("Apply" or "Update") || version is "" || Text("fieldsType") != "FieldsV1")
+            return null;
+        if (FieldSet.Parse(Field("fieldsV1")) is not { } fields)
             return null;
         var hasTime = DateTimeOffset.TryParse(
             Text("time"),
@@ -54,26 +57,32 @@ sealed record ManagedEntry(
             DateTimeStyles.AssumeUniversal,
             out var time
         );
-        var isApply = Text("operation") == "Apply";
-        return new(Text("manager"), isApply, Text("apiVersion"), Text("subresource"), hasTime ? time : null, fields);
+        return new(Text("manager"), operation == "Apply", version, Text("subresource"), hasTime ? time : null, fields);
 
-        string Text(string name) => JsonValues.TextOf(JsonValues.Field(entry, name)) ?? "";
+        JsonElement Field(string name) => entry.TryGetProperty(name, out var value) ? value : default;
+
+        string Text(string name) =>
+            Field(name) is { ValueKind: JsonValueKind.String } text ? $"{text.GetString()}" : "";
     }
 
-    public JsonObject ToJson()
+    public JsonElement ToJson()
     {
-        var json = new JsonObject();
+        using var scratch = new Scratch(default);
+        var json = scratch.Writer;
+        json.WriteStartObject();
         if (Manager.Length > 0)
-            json["manager"] = Manager;
-        json["operation"] = Operation;
-        json["apiVersion"] = ApiVersion;
+            json.WriteString("manager"u8, Manager);
+        json.WriteString("operation"u8, Operation);
+        json.WriteString("apiVersion"u8, ApiVersion);
         if (Time is { } time)
-            json["time"] = time.UtcDateTime.ToString("s", CultureInfo.InvariantCulture) + "Z";
-        json["fieldsType"] = "FieldsV1";
-        json["fieldsV1"] = Fields.ToFieldsV1();
+            json.WriteString("time"u8, time.UtcDateTime.ToString("s", CultureInfo.InvariantCulture) + "Z");
+        json.WriteString("fieldsType"u8, "FieldsV1"u8);
+        json.WritePropertyName("fieldsV1"u8);
+        Fields.WriteTo(json);
         if (Subresource.Length > 0)
-            json["subresource"] = Subresource;
-        return json;
+            json.WriteString("subresource"u8, Subresource);
+        json.WriteEndObject();
+        return JsonElement.Parse(scratch.Written, ManagedFields.AnyDepth);
     }
 
     /// <summary>As a conflict names it.</summary>

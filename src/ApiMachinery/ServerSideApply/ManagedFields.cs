@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Patching;
 
@@ -9,7 +10,8 @@ static class ManagedFields
     /// <summary>As in Kubernetes. Clients with changing names would otherwise grow an object without bound.</summary>
     const int MaxUpdaters = 10;
 
-    const string Name = "managedFields";
+    public const string Name = "managedFields";
+
     const string OldUpdaters = "ancient-changes";
 
     static readonly Comparer<ManagedEntry> StoredOrder = Comparer<ManagedEntry>.Create(
@@ -21,20 +23,31 @@ static class ManagedFields
             : string.CompareOrdinal(one.Subresource, other.Subresource)
     );
 
+    /// <summary>Whoever stores an entry checks its depth.</summary>
+    public static JsonDocumentOptions AnyDepth { get; } = new() { MaxDepth = 1000 };
+
     public static JsonArray? ListIn(JsonObject? @object) => JsonValues.Field(@object?["metadata"], Name) as JsonArray;
 
+    public static List<ManagedEntry> Read(JsonObject? @object) => Read(ListIn(@object));
+
+    public static List<ManagedEntry> Read(JsonArray? list) =>
+        list is null ? [] : Read(JsonElement.Parse(list.ToJsonString(), AnyDepth).EnumerateArray());
+
     /// <summary>Empty if any entry is invalid. Of entries with one identity the last counts.</summary>
-    public static List<ManagedEntry> Read(JsonObject? @object)
+    public static List<ManagedEntry> Read(IEnumerable<JsonElement> list)
     {
-        var entries = new Dictionary<string, ManagedEntry>();
-        foreach (var json in ListIn(@object) ?? [])
+        Dictionary<(string, bool, string, string), ManagedEntry> entries = [];
+        foreach (var json in list)
         {
             if (ManagedEntry.Parse(json) is not { } entry)
                 return [];
-            entries[entry.Id] = entry;
+            entries[entry.Identity] = entry;
         }
         return [.. entries.Values];
     }
+
+    public static JsonElement[] Encode(IEnumerable<ManagedEntry> entries) =>
+        [.. entries.Where(entry => !entry.Fields.IsEmpty).Order(StoredOrder).Select(entry => entry.ToJson())];
 
     /// <summary>A copy of the object with these entries.</summary>
     public static JsonObject Write(JsonObject @object, IEnumerable<ManagedEntry> entries)
@@ -57,9 +70,8 @@ static class ManagedFields
         if (@object["metadata"] is not JsonObject metadata)
             @object["metadata"] = metadata = [];
         metadata.Remove(Name);
-        var sorted = entries.Where(entry => !entry.Fields.IsEmpty).Order(StoredOrder);
-        if (new JsonArray([.. sorted.Select(entry => entry.ToJson())]) is { Count: > 0 } list)
-            metadata[Name] = list;
+        if (Encode(entries) is [_, ..] list)
+            metadata[Name] = new JsonArray([.. list.Select(each => JsonObject.Create(each))]);
         return @object;
     }
 
@@ -76,10 +88,17 @@ static class ManagedFields
     {
         if (added.Fields.IsEmpty)
             return entries;
-        var id = added.Id;
-        var byIsSame = entries.ToLookup(entry => entry.Id == id);
-        var fields = FieldSet.Union(byIsSame[true].Append(added).Select(entry => entry.Fields));
-        return [.. byIsSame[false], added with { Fields = fields }];
+        var own = entries.Find(entry => entry.Identity == added.Identity);
+        return own is null
+            ? [.. entries, added]
+            :
+            [
+                .. entries.Where(entry => entry.Identity != added.Identity),
+                added with
+                {
+                    Fields = FieldSet.Union(own.Fields, added.Fields),
+                },
+            ];
     }
 
     /// <summary>Merges the oldest updaters into one entry for each version until at most ten are left.</summary>

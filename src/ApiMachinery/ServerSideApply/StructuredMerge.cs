@@ -9,13 +9,13 @@ static class StructuredMerge
     /// <summary>The fields that applying a value claims.</summary>
     public static FieldSet FieldsOf(JsonNode? value, Schema schema)
     {
-        var parts = new FieldSet.Builder();
+        var parts = new FieldSet.Builder((value as JsonObject)?.Count ?? (value as JsonArray)?.Count ?? 0);
         if (schema.HasGranularFields() && value is JsonObject fields)
             foreach (var (name, field) in fields)
                 parts.Add(PathElement.Field(name), OfField(name, field));
         else if (schema.HasGranularItems() && value is JsonArray items)
-            foreach (var same in PathElement.ItemsOf(items, schema))
-                parts.Add(new(same.Key), OfKey([.. same]));
+            foreach (var item in items)
+                parts.Add(PathElement.Item(item, schema), FieldsOf(item, schema.OfItems()).WithMember(true));
         else
             return FieldSet.Leaf;
         return parts.Build(false);
@@ -25,9 +25,6 @@ static class StructuredMerge
             var set = FieldsOf(field, schema.OfField(name));
             return field is JsonObject { Count: 0 } || !schema.Fields.ContainsKey(name) ? set.WithMember(true) : set;
         }
-
-        FieldSet OfKey(JsonNode?[] same) =>
-            same is [var item] ? FieldsOf(item, schema.OfItems()).WithMember(true) : FieldSet.Leaf;
     }
 
     public static JsonObject Merge(JsonObject live, JsonObject applied, Schema schema)
@@ -75,11 +72,11 @@ static class StructuredMerge
     /// <summary>Applied elements take the applied order. The others keep their places between them.</summary>
     static JsonArray MergeItems(JsonArray live, JsonArray applied, Schema schema)
     {
-        var liveKeys = live.Select(item => PathElement.Item(item, schema).Text).ToList();
-        var liveByKey = PathElement.ItemsOf(live, schema);
-        var keys = applied.Select(item => PathElement.Item(item, schema).Text).ToList();
-        var (appliedKeys, done) = (keys.ToHashSet(), new HashSet<string>());
-        var shared = new Queue<string>(keys.Where(liveByKey.Contains));
+        var liveKeys = live.Select(item => PathElement.Item(item, schema)).ToList();
+        var liveByKey = liveKeys.Zip(live).ToLookup(each => each.First, each => each.Second);
+        var keys = applied.Select(item => PathElement.Item(item, schema)).ToList();
+        var (appliedKeys, done) = (keys.ToHashSet(), new HashSet<PathElement>());
+        var shared = new Queue<PathElement>(keys.Where(liveByKey.Contains));
         var merged = new JsonArray();
         var next = 0;
         for (var i = 0; i < applied.Count; i++)

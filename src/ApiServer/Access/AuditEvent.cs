@@ -1,6 +1,8 @@
 using System.Globalization;
-using System.Text.Json.Nodes;
+using System.Text;
+using System.Text.Json;
 using Microsoft.AspNetCore.Http;
+using Orchestrator.ApiMachinery.Codec;
 
 namespace Orchestrator.ApiServer.Access;
 
@@ -14,7 +16,7 @@ public sealed class AuditEvent(HttpContext http, AuditSink sink, TimeProvider cl
     const int MaxTextLength = 2048;
 
     readonly DateTimeOffset _received = clock.GetUtcNow();
-    readonly JsonObject _annotations = [];
+    readonly Dictionary<string, string> _annotations = [];
     RequestAttributes? _access;
     bool _written;
 
@@ -50,34 +52,50 @@ public sealed class AuditEvent(HttpContext http, AuditSink sink, TimeProvider cl
     {
         if (Interlocked.Exchange(ref _written, true))
             return;
-        var json = new JsonObject
-        {
-            ["kind"] = "Event",
-            ["apiVersion"] = "audit.k8s.io/v1",
-            ["level"] = "Metadata",
-            ["auditID"] = Id,
-            ["stage"] = isComplete ? "ResponseComplete" : "ResponseStarted",
-            ["requestURI"] = Cut($"{http.Request.Path}{http.Request.QueryString}"),
-            ["verb"] = Cut(_access?.Verb ?? http.Request.Method.ToLowerInvariant()),
-            ["user"] = User.ToUserInfo(),
-            ["sourceIPs"] = new JsonArray($"{http.Connection.RemoteIpAddress}"),
-            ["userAgent"] = Cut(http.Request.Headers.UserAgent.ToString()),
-            ["responseStatus"] = new JsonObject { ["code"] = code },
-            ["requestReceivedTimestamp"] = Timestamp(_received),
-            ["stageTimestamp"] = Timestamp(clock.GetUtcNow()),
-        };
+        using var scratch = new Scratch(default);
+        var json = scratch.Writer;
+        json.WriteStartObject();
+        json.WriteString("kind"u8, "Event"u8);
+        json.WriteString("apiVersion"u8, "audit.k8s.io/v1"u8);
+        json.WriteString("level"u8, "Metadata"u8);
+        json.WriteString("auditID"u8, Id);
+        json.WriteString("stage"u8, isComplete ? "ResponseComplete"u8 : "ResponseStarted"u8);
+        json.WriteString("requestURI"u8, Cut($"{http.Request.Path}{http.Request.QueryString}"));
+        json.WriteString("verb"u8, Cut(_access?.Verb ?? http.Request.Method.ToLowerInvariant()));
+        json.WritePropertyName("user"u8);
+        User.ToUserInfo().WriteTo(json);
+        json.WriteStartArray("sourceIPs"u8);
+        json.WriteStringValue($"{http.Connection.RemoteIpAddress}");
+        json.WriteEndArray();
+        json.WriteString("userAgent"u8, Cut(http.Request.Headers.UserAgent.ToString()));
+        json.WriteStartObject("responseStatus"u8);
+        json.WriteNumber("code"u8, code);
+        json.WriteEndObject();
+        json.WriteString("requestReceivedTimestamp"u8, Timestamp(_received));
+        json.WriteString("stageTimestamp"u8, Timestamp(clock.GetUtcNow()));
         if (ImpersonatedUser is not null)
-            json["impersonatedUser"] = ImpersonatedUser.ToUserInfo();
+        {
+            json.WritePropertyName("impersonatedUser"u8);
+            ImpersonatedUser.ToUserInfo().WriteTo(json);
+        }
+
         if (_access is { Path: null } access)
-            json["objectRef"] = ObjectReference(access);
+            WriteReference(json, access);
+        json.WriteStartObject("annotations"u8);
         lock (_annotations)
-            json["annotations"] = _annotations.DeepClone();
-        sink(json.ToJsonString());
+        {
+            foreach (var (key, value) in _annotations)
+                json.WriteString(key, value);
+        }
+
+        json.WriteEndObject();
+        json.WriteEndObject();
+        sink(Encoding.UTF8.GetString(scratch.Written));
     }
 
-    static JsonObject ObjectReference(RequestAttributes access)
+    static void WriteReference(Utf8JsonWriter json, RequestAttributes access)
     {
-        (string Name, string Value)[] fields =
+        ReadOnlySpan<(string Name, string Value)> fields =
         [
             ("resource", access.Resource),
             ("namespace", access.Namespace),
@@ -85,11 +103,14 @@ public sealed class AuditEvent(HttpContext http, AuditSink sink, TimeProvider cl
             ("apiGroup", access.Group),
             ("subresource", access.Subresource),
         ];
-        return new(
-            fields
-                .Where(field => field.Value.Length > 0)
-                .Select(field => KeyValuePair.Create(field.Name, (JsonNode?)Cut(field.Value)))
-        );
+        json.WriteStartObject("objectRef"u8);
+        foreach (var (name, value) in fields)
+        {
+            if (value.Length > 0)
+                json.WriteString(name, Cut(value));
+        }
+
+        json.WriteEndObject();
     }
 
     static string Cut(string text) => text.Length > MaxTextLength ? $"{text[..MaxTextLength]}..." : text;

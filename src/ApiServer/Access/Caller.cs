@@ -1,7 +1,7 @@
 using System.Collections.ObjectModel;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
+using Orchestrator.ApiMachinery.Schemas;
 using Orchestrator.Contracts.Security;
 
 namespace Orchestrator.ApiServer.Access;
@@ -24,9 +24,11 @@ public sealed record Caller(string Name, IReadOnlyList<string> Groups)
         var info = new JsonObject { ["username"] = Name };
         if (Uid.Length > 0)
             info["uid"] = Uid;
-        info["groups"] = JsonSerializer.SerializeToNode(Groups);
+        info["groups"] = Groups.ToJsonStrings();
         if (Extra.Count > 0)
-            info["extra"] = JsonSerializer.SerializeToNode(Extra);
+            info["extra"] = new JsonObject(
+                Extra.Select(each => KeyValuePair.Create(each.Key, (JsonNode?)each.Value.ToJsonStrings()))
+            );
         return info;
     }
 

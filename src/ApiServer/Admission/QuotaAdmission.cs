@@ -39,8 +39,10 @@ static class QuotaAdmission
         }
 
         // A quota that the request writes itself is guarded by that write.
-        var writtenKeys = steps.Where(step => step.Operation is not null).Select(step => step.Key).ToHashSet();
-        var reservations = ledger.Reservations().Where(each => !writtenKeys.Contains(each.Resource.Key)).ToList();
+        var reservations = ledger
+            .Reservations()
+            .Where(each => !steps.Exists(step => step.Operation is not null && step.Key == each.Resource.Key))
+            .ToList();
         var first = steps.FindIndex(step => step.Operation is not null);
         if (reservations.Count > 0)
             steps[first] = steps[first] with { Before = [.. reservations, .. steps[first].Before] };

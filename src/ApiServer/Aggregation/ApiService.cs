@@ -28,7 +28,7 @@ sealed class ApiService
         Client = ClientConfig.Parse(spec) with { SkipsVerification = (bool?)spec?["insecureSkipTLSVerify"] == true };
         Available = stored
             .Field("status")
-            ?.Deserialize<Status>(JsonSerializerOptions.Web)
+            ?.Deserialize(AggregationJson.Default.Status)
             ?.Conditions?.FirstOrDefault(each => each?.Type == nameof(Available));
         Problems = [.. Check()];
     }
@@ -59,7 +59,7 @@ sealed class ApiService
         {
             OtherFields = new(Stored.OtherFields ?? [])
             {
-                ["status"] = JsonSerializer.SerializeToElement(new Status([condition]), JsonSerializerOptions.Web),
+                ["status"] = JsonSerializer.SerializeToElement(new Status([condition]), AggregationJson.Default.Status),
             },
         };
 
@@ -95,7 +95,7 @@ sealed class ApiService
             yield return problem;
     }
 
-    sealed record Status(Availability?[]? Conditions);
+    internal sealed record Status(Availability?[]? Conditions);
 }
 
 sealed record Availability(

@@ -56,7 +56,7 @@ public sealed class ExtensionServers(WebhookClient client, ClusterStore store, I
             return (
                 [
                     .. (
-                        list["resources"].Deserialize<RemoteResource?[]>(JsonSerializerOptions.Web) ?? []
+                        list["resources"].Deserialize(AggregationJson.Default.RemoteResourceArray) ?? []
                     ).OfType<RemoteResource>(),
                 ],
                 null

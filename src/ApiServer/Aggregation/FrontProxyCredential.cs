@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Orchestrator.ApiServer.Access;
 using Orchestrator.Model.Meta;
 
@@ -22,7 +23,7 @@ sealed record FrontProxyCredential(string Authority, string Certificate, byte[] 
     public static ResourceKey Key { get; } = new(Record.KindName, "", "front-proxy");
 
     public static FrontProxyCredential Read(Record record) =>
-        JsonSerializer.Deserialize<FrontProxyCredential>(record.Data)!; // an object
+        JsonSerializer.Deserialize(record.Data, FrontProxyJson.Default.FrontProxyCredential)!; // an object
 
     public static FrontProxyCredential Create(IClusterTrust trust, DateTimeOffset now)
     {
@@ -72,3 +73,6 @@ sealed record FrontProxyCredential(string Authority, string Certificate, byte[] 
             offline: true
         );
 }
+
+[JsonSerializable(typeof(FrontProxyCredential))]
+sealed partial class FrontProxyJson : JsonSerializerContext;

@@ -36,7 +36,7 @@ public sealed class FrontProxyPublisher(
         if (credential?.ClusterRoots != trust.RootsPem || credential.OpenKey(trust) is null)
         {
             credential = FrontProxyCredential.Create(trust, Now);
-            var json = JsonSerializer.Serialize(credential);
+            var json = JsonSerializer.Serialize(credential, FrontProxyJson.Default.FrontProxyCredential);
             yield return record is null
                 ? new Create(
                     new Record

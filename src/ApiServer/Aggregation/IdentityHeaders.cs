@@ -1,5 +1,5 @@
-using System.Text.Json;
 using Orchestrator.ApiMachinery.Errors;
+using Orchestrator.ApiMachinery.Schemas;
 using Orchestrator.ApiServer.Access;
 
 namespace Orchestrator.ApiServer.Aggregation;
@@ -74,5 +74,5 @@ static class IdentityHeaders
 
     static string ExtraPrefix(int index) => $"X-Remote-Extra{index:#}-";
 
-    static string Json(IEnumerable<string> names) => JsonSerializer.Serialize(names);
+    static string Json(IEnumerable<string> names) => names.ToJsonStrings().ToJsonString();
 }

@@ -1,8 +1,8 @@
 using System.Runtime.CompilerServices;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Discovery;
 using Orchestrator.ApiMachinery.Registry;
+using Orchestrator.ApiMachinery.Schemas;
 
 namespace Orchestrator.ApiServer.Aggregation;
 
@@ -78,37 +78,36 @@ sealed class MergedDiscovery(ExtensionServers servers, TimeProvider clock)
         }
     }
 
-    static JsonNode? Entry(ApiService service, IGrouping<string?, RemoteResource> entries)
+    static JsonObject Entry(ApiService service, IGrouping<string?, RemoteResource> entries)
     {
         // Custom metrics are subresources of resources that are not listed.
         var parent = entries.FirstOrDefault(each => each.Name == entries.Key);
-        return JsonSerializer.SerializeToNode(
-            new
-            {
-                resource = entries.Key,
-                responseKind = parent is null ? new { } : KindOf(parent),
-                scope = entries.First().Namespaced ? "Namespaced" : "Cluster",
-                singularResource = parent?.SingularName ?? "",
-                verbs = parent?.Verbs ?? [],
-                shortNames = parent?.ShortNames ?? [],
-                categories = parent?.Categories ?? [],
-                subresources = entries
-                    .Where(each => each.Name != entries.Key)
-                    .Select(each => new
-                    {
-                        subresource = each.Name?.Split('/', 2)[1],
-                        responseKind = KindOf(each),
-                        verbs = each.Verbs ?? [],
-                    }),
-            }
-        );
+        return new JsonObject
+        {
+            ["resource"] = entries.Key,
+            ["responseKind"] = parent is null ? new JsonObject() : KindOf(parent),
+            ["scope"] = entries.First().Namespaced ? "Namespaced" : "Cluster",
+            ["singularResource"] = parent?.SingularName ?? "",
+            ["verbs"] = (parent?.Verbs ?? []).ToJsonStrings(),
+            ["shortNames"] = (parent?.ShortNames ?? []).ToJsonStrings(),
+            ["categories"] = (parent?.Categories ?? []).ToJsonStrings(),
+            ["subresources"] = new JsonArray([.. entries.Where(each => each.Name != entries.Key).Select(Subresource)]),
+        };
 
-        object KindOf(RemoteResource each) =>
-            new
+        JsonObject Subresource(RemoteResource each) =>
+            new()
             {
-                group = each.Group ?? service.Group,
-                version = each.Version ?? service.Version,
-                kind = each.Kind,
+                ["subresource"] = each.Name?.Split('/', 2)[1],
+                ["responseKind"] = KindOf(each),
+                ["verbs"] = (each.Verbs ?? []).ToJsonStrings(),
+            };
+
+        JsonObject KindOf(RemoteResource each) =>
+            new()
+            {
+                ["group"] = each.Group ?? service.Group,
+                ["version"] = each.Version ?? service.Version,
+                ["kind"] = each.Kind,
             };
     }
 

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using System.Text.Json;
+using System.Text;
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.ApiMachinery.Registry;
@@ -21,7 +21,7 @@ static class ConvertedObjects
         && !ByVersion.GetOrCreateValue(version).TryGetValue(resource, out _);
 
     public static void Add(CustomVersion version, Resource resource, JsonObject converted) =>
-        ByVersion.GetOrCreateValue(version).TryAdd(resource, JsonSerializer.SerializeToUtf8Bytes(converted));
+        ByVersion.GetOrCreateValue(version).TryAdd(resource, Encoding.UTF8.GetBytes(converted.ToJsonString()));
 
     public static JsonObject? Find(CustomVersion version, Resource resource) =>
         ByVersion.GetOrCreateValue(version).TryGetValue(resource, out var json)

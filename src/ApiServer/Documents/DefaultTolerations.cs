@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Defaulting;
 using Orchestrator.ApiMachinery.Schemas;
@@ -18,13 +19,15 @@ static class DefaultTolerations
 
     static readonly string[] Keys = ["node.kubernetes.io/not-ready", NodeConditions.Unreachable.Key];
 
+    static readonly (string Key, JsonObject Toleration)[] Decoded = Array.ConvertAll(Keys, key => (key, For(key)));
+
     public static void Add(TypedObject pod)
     {
         var spec = pod.Ensure("spec");
-        foreach (var key in Keys)
+        foreach (var (key, toleration) in Decoded)
         {
             if (!spec.Elements(Field).Any(each => Covers(each.Text("key"), each.Text("effect"), key)))
-                spec.Append(Field, For(key));
+                spec.AppendShared(Field, toleration);
         }
     }
 
@@ -80,6 +83,6 @@ static class DefaultTolerations
             ["key"] = key,
             ["operator"] = "Exists",
             ["effect"] = Effect,
-            ["tolerationSeconds"] = Seconds,
+            ["tolerationSeconds"] = JsonValue.Create(JsonElement.Parse($"{Seconds}")), // as the decoder returns it
         };
 }

@@ -16,12 +16,18 @@ namespace Orchestrator.ApiServer.Documents;
 /// <summary>Fields that Kubernetes stores and that follow from others here, so objects of every release show them.</summary>
 static class DerivedFields
 {
-    public static void Add(Resource resource, TypedObject shown)
+    /// <param name="withStatus">False if the caller will not look at the status.</param>
+    public static void Add(Resource resource, TypedObject shown, bool withStatus)
     {
         switch (resource)
         {
             case Pod pod:
-                AddToPod(pod, shown.Ensure("spec"), shown.Ensure("status"));
+                shown
+                    .Ensure("spec")
+                    .Default("priority", 0)
+                    .Default("preemptionPolicy", nameof(PreemptionPolicy.PreemptLowerPriority));
+                if (withStatus)
+                    AddToPod(pod, shown.Ensure("status"));
                 break;
             case StatefulSet when shown.Ensure("metadata")["annotations"] is JsonObject annotations:
                 if (annotations.Remove(AutomaticFailover.OptInMarker) && annotations.Count == 0)
@@ -76,9 +82,8 @@ static class DerivedFields
         return json;
     }
 
-    static void AddToPod(Pod pod, TypedObject spec, TypedObject status)
+    static void AddToPod(Pod pod, TypedObject status)
     {
-        spec.Default("priority", 0).Default("preemptionPolicy", nameof(PreemptionPolicy.PreemptLowerPriority));
         status.Default("qosClass", Quality.Of(pod.Spec).ToString());
         if (pod.Status.HostIp is { } address && !status.Has("hostIPs"))
             status.Append("hostIPs", new() { ["ip"] = address });

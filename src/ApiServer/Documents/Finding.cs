@@ -15,10 +15,7 @@ sealed record Finding(string Path, ErrorMessage Message, JsonObject? Document)
     /// <summary>Of a quoted value, since an error may have hundreds.</summary>
     const int MaxValueLength = 1024;
 
-    static readonly JsonSerializerOptions Unescaped = new(JsonSerializerOptions.Default)
-    {
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-    };
+    static readonly JsonSerializerOptions Unescaped = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     public string Kind => $"{Document?["kind"]}";
 

@@ -5,6 +5,7 @@ using Orchestrator.ApiMachinery.Conversion;
 using Orchestrator.ApiMachinery.Decoding;
 using Orchestrator.ApiMachinery.Defaulting;
 using Orchestrator.ApiMachinery.Errors;
+using Orchestrator.ApiMachinery.Patching;
 using Orchestrator.ApiMachinery.Records;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiMachinery.Schemas;
@@ -13,6 +14,7 @@ using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.Pods;
+using Orchestrator.Model.Services;
 using Orchestrator.Model.Values;
 using Orchestrator.Model.Workloads;
 
@@ -62,15 +64,25 @@ public sealed partial class ObjectCodec(ResourceRegistry registry, ResourceDefin
     }
 
     /// <summary>What <see cref="Write"/> writes, as a tree.</summary>
-    public JsonObject Present(Resource resource, ResourceVersion? version = null)
+    /// <param name="unneeded">Of the <see cref="IndependentParts"/>, which may be left out.</param>
+    public JsonObject Present(Resource resource, ResourceVersion? version = null, string[]? unneeded = null)
     {
         if (served.Custom is not { } custom)
-            return Convert(RecordWriter.ToJson(Open(resource, version)), served);
+            return Convert(RecordWriter.ToJson(Open(resource, version), unneeded), served);
         var document = ShowCustom(resource, custom);
         var metadata = (document["metadata"] ??= new JsonObject()).AsObject();
         Stamp(new TreeObject(metadata, UpstreamSchemas.ObjectMeta), resource, version);
         return document;
     }
+
+    /// <summary>Spec and status, unless a default or a conversion of the rest of the object may depend on them.</summary>
+    public IEnumerable<string> IndependentParts(Resource resource) =>
+        served.IsBuiltIn
+        && ReferenceEquals(served, _stored)
+        && resource is not (Job or ReplicationController or Service)
+        && !SourceForm.IsIn(resource)
+            ? Parts.Where(part => FieldTable.Of(served).Find(part) is not null)
+            : [];
 
     /// <summary>The record for a client's object.</summary>
     /// <param name="document">Decoded and defaulted.</param>
@@ -86,7 +98,7 @@ public sealed partial class ObjectCodec(ResourceRegistry registry, ResourceDefin
 
         var before = Convert(shown, _stored);
         string[] implied = [];
-        var isSameSpec = JsonNode.DeepEquals(wanted["spec"], before["spec"]);
+        var isSameSpec = JsonValues.Equal(wanted["spec"], before["spec"]);
         if (!isSameSpec && stored is Pod pod)
         {
             implied = DefaultTolerations.ImpliedIn(pod, shown);
@@ -145,7 +157,13 @@ public sealed partial class ObjectCodec(ResourceRegistry registry, ResourceDefin
         )
             throw Invalid(wanted, [(reserved, "this field name is reserved; rename the field")]);
         string[] unwritten = ["metadata", .. kept, .. Parts.Where(part => wanted[part] is null)];
-        if (RecordComparison.Matches(WithDerivedFields(typed), wanted, unwritten))
+        if (
+            RecordComparison.Matches(
+                WithDerivedFields(typed, withStatus: !unwritten.Contains("status")),
+                wanted,
+                unwritten
+            )
+        )
             return typed;
         var shown = RecordWriter.ToJson(WithDerivedFields(typed), unwritten);
         var stored = JsonNode.Parse(ModelJson.Encode(typed))!.AsObject(); // a record is an object
@@ -182,7 +200,7 @@ public sealed partial class ObjectCodec(ResourceRegistry registry, ResourceDefin
         return shown;
     }
 
-    TypedObject WithDerivedFields(Resource resource)
+    TypedObject WithDerivedFields(Resource resource, bool withStatus = true)
     {
         var schema = _stored.Schema;
         if (!_stored.IsBuiltIn)
@@ -191,7 +209,7 @@ public sealed partial class ObjectCodec(ResourceRegistry registry, ResourceDefin
                 schema
             );
         var shown = RecordWriter.Open(resource, schema);
-        DerivedFields.Add(resource, shown);
+        DerivedFields.Add(resource, shown, withStatus);
         return shown;
     }
 

@@ -127,14 +127,15 @@ sealed class AdmissionPolicies(AdmissionRequest request, VersionConverter conver
             request.Warn($"Validation failed for {bound}: {message}");
         if (actions.Contains("Audit") && _audited.Count < MaxAudited)
             _audited.Add(
-                new JsonObject
-                {
-                    ["message"] = message,
-                    ["policy"] = bound.Binding.PolicyName,
-                    ["binding"] = bound.Name,
-                    ["expressionIndex"] = index,
-                    ["validationActions"] = new JsonArray([.. actions.Select(each => JsonValue.Create(each))]),
-                }
+                (JsonNode)
+                    new JsonObject
+                    {
+                        ["message"] = message,
+                        ["policy"] = bound.Binding.PolicyName,
+                        ["binding"] = bound.Name,
+                        ["expressionIndex"] = index,
+                        ["validationActions"] = new JsonArray([.. actions.Select(each => JsonValue.Create(each))]),
+                    }
             );
         // Also if an earlier release stored the binding without a valid action.
         if (actions.Length == 0 || actions.Any(each => each is not ("Warn" or "Audit")))

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.Json.Serialization.Metadata;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiServer.Documents;
 using Orchestrator.ApiServer.Expressions;
@@ -42,30 +43,29 @@ static class Configurations
 
     public static Webhook[] WebhooksOf(Resource configuration)
     {
-        var webhooks = Read<Webhook[]>(configuration, "webhooks", "[]");
+        var webhooks = Read(configuration, "webhooks", "[]", AdmissionJson.Default.WebhookArray);
         foreach (var webhook in webhooks)
             webhook?.Configuration ??= configuration; // validation has yet to reject a null
         return webhooks;
     }
 
     public static Policy PolicyOf(Resource policy) =>
-        policy.Key.Kind == Policies ? Read<Policy>(policy, "spec", "{}") : Read<MutatingPolicy>(policy, "spec", "{}");
+        policy.Key.Kind == Policies
+            ? Read(policy, "spec", "{}", AdmissionJson.Default.Policy)
+            : Read(policy, "spec", "{}", AdmissionJson.Default.MutatingPolicy);
 
-    public static PolicyBinding BindingOf(Resource binding) => Read<PolicyBinding>(binding, "spec", "{}");
+    public static PolicyBinding BindingOf(Resource binding) =>
+        Read(binding, "spec", "{}", AdmissionJson.Default.PolicyBinding);
 
     // Every release has checked the types of the fields, but not their values. Presenting adds the defaults.
-    static T Read<T>(Resource resource, string field, string absent)
+    static T Read<T>(Resource resource, string field, string absent, JsonTypeInfo<T> type)
         where T : class
     {
         if (Parsed.TryGetValue(resource, out var known))
             return (T)known;
         var registry = BuiltInResources.Registry;
         var json = new ObjectCodec(registry, registry.FindByStorageName(resource.Key.Kind)!).Present(resource); // it is built in
-        return (T)
-            Parsed.GetOrAdd(
-                resource,
-                (json[field] ?? JsonNode.Parse(absent)).Deserialize<T>(JsonSerializerOptions.Web)!
-            ); // not JSON null
+        return (T)Parsed.GetOrAdd(resource, (json[field] ?? JsonNode.Parse(absent)).Deserialize(type)!); // not JSON null
     }
 }
 
@@ -73,13 +73,33 @@ sealed class Webhook : Matcher
 {
     public const int MaxTimeoutSeconds = 30;
 
-    public string Name { get; init; } = "";
+    public string Name
+    {
+        get;
+        init => field = value ?? "";
+    } = "";
     public JsonElement ClientConfig { get; init; }
-    public Rule[] Rules { get; init; } = [];
-    public NamedExpression[] MatchConditions { get; init; } = [];
-    public string FailurePolicy { get; init; } = "";
+    public Rule[] Rules
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
+    public NamedExpression[] MatchConditions
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
+    public string FailurePolicy
+    {
+        get;
+        init => field = value ?? "";
+    } = "";
     public string? SideEffects { get; init; }
-    public string ReinvocationPolicy { get; init; } = "Never";
+    public string ReinvocationPolicy
+    {
+        get;
+        init => field = value ?? "Never";
+    } = "Never";
     public int TimeoutSeconds { get; init; }
     public string[]? AdmissionReviewVersions { get; init; }
 
@@ -96,23 +116,47 @@ class Policy
 {
     public ParamKind? ParamKind { get; init; }
     public MatchResources? MatchConstraints { get; init; }
-    public NamedExpression[] MatchConditions { get; init; } = [];
+    public NamedExpression[] MatchConditions
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
     public NamedExpression[] Variables
     {
         get;
         init => field = value ?? [];
     } = [];
-    public Validation[] Validations { get; init; } = [];
-    public AuditAnnotation[] AuditAnnotations { get; init; } = [];
-    public string FailurePolicy { get; init; } = "";
+    public Validation[] Validations
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
+    public AuditAnnotation[] AuditAnnotations
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
+    public string FailurePolicy
+    {
+        get;
+        init => field = value ?? "";
+    } = "";
 
     internal ExpressionSet Expressions => field ??= new ExpressionSet(this);
 }
 
 sealed class MutatingPolicy : Policy
 {
-    public Mutation[] Mutations { get; init; } = [];
-    public string ReinvocationPolicy { get; init; } = "";
+    public Mutation[] Mutations
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
+    public string ReinvocationPolicy
+    {
+        get;
+        init => field = value ?? "";
+    } = "";
 }
 
 sealed record Mutation(MutationExpression? ApplyConfiguration, MutationExpression? JsonPatch, string PatchType = "")
@@ -125,10 +169,18 @@ sealed record MutationExpression(string Expression = "");
 
 sealed class PolicyBinding
 {
-    public string PolicyName { get; init; } = "";
+    public string PolicyName
+    {
+        get;
+        init => field = value ?? "";
+    } = "";
     public ParamRef? ParamRef { get; init; }
     public MatchResources? MatchResources { get; init; }
-    public string[] ValidationActions { get; init; } = [];
+    public string[] ValidationActions
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 }
 
 sealed record NamedExpression(string Name = "", string Expression = "");

@@ -1,7 +1,7 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Errors;
 using Orchestrator.ApiMachinery.Registry;
+using Orchestrator.ApiMachinery.Schemas;
 using Orchestrator.ApiServer.Access;
 using Orchestrator.Model.State;
 
@@ -29,7 +29,7 @@ public sealed record ConnectRequest(
             ["container"] = start.Container,
         };
         if (!start.Attach)
-            options["command"] = JsonSerializer.SerializeToNode(start.Command.ToArray());
+            options["command"] = start.Command.ToJsonStrings();
         return new("pods", start.Attach ? "attach" : "exec", start.Namespace, start.Pod, options);
     }
 
@@ -39,7 +39,7 @@ public sealed record ConnectRequest(
             "portforward",
             @namespace,
             pod,
-            ports.Count == 0 ? [] : new() { ["ports"] = JsonSerializer.SerializeToNode(ports) }
+            ports.Count == 0 ? [] : new() { ["ports"] = new JsonArray([.. ports.Select(port => (JsonNode)port)]) }
         );
 }
 

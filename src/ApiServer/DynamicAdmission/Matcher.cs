@@ -6,9 +6,21 @@ namespace Orchestrator.ApiServer.DynamicAdmission;
 /// <summary>Which requests a webhook, a policy or a binding applies to.</summary>
 abstract class Matcher
 {
-    public Selector NamespaceSelector { get; init; } = new();
-    public Selector ObjectSelector { get; init; } = new();
-    public string MatchPolicy { get; init; } = "";
+    public Selector NamespaceSelector
+    {
+        get;
+        init => field = value ?? new();
+    } = new();
+    public Selector ObjectSelector
+    {
+        get;
+        init => field = value ?? new();
+    } = new();
+    public string MatchPolicy
+    {
+        get;
+        init => field = value ?? "";
+    } = "";
 
     public bool Selects(AdmissionRequest request) =>
         (NamespaceSelector.IsEmpty || request.NamespaceLabels() is not { } labels || NamespaceSelector.Matches(labels))
@@ -27,8 +39,16 @@ abstract class Matcher
 
 sealed class MatchResources : Matcher
 {
-    public Rule[] ResourceRules { get; init; } = [];
-    public Rule[] ExcludeResourceRules { get; init; } = [];
+    public Rule[] ResourceRules
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
+    public Rule[] ExcludeResourceRules
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     public ResourceDefinition? Match(AdmissionRequest request) =>
         (ResourceRules.Length == 0 ? request.Kind : VersionFor(ResourceRules, request)) is { } version
@@ -40,12 +60,36 @@ sealed class MatchResources : Matcher
 
 sealed class Rule
 {
-    public string[] Operations { get; init; } = [];
-    public string[] ApiGroups { get; init; } = [];
-    public string[] ApiVersions { get; init; } = [];
-    public string[] Resources { get; init; } = [];
-    public string[] ResourceNames { get; init; } = [];
-    public string Scope { get; init; } = "";
+    public string[] Operations
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
+    public string[] ApiGroups
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
+    public string[] ApiVersions
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
+    public string[] Resources
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
+    public string[] ResourceNames
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
+    public string Scope
+    {
+        get;
+        init => field = value ?? "";
+    } = "";
 
     public bool Matches(AdmissionRequest request, ResourceDefinition kind) =>
         Lists(Operations, request.Operation)
@@ -66,8 +110,16 @@ sealed class Rule
 /// <summary>A label selector whose operators may not have been validated.</summary>
 sealed class Selector
 {
-    public Dictionary<string, string> MatchLabels { get; init; } = [];
-    public Requirement[] MatchExpressions { get; init; } = [];
+    public Dictionary<string, string> MatchLabels
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
+    public Requirement[] MatchExpressions
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     internal bool IsEmpty => MatchLabels.Count == 0 && MatchExpressions.Length == 0;
 

@@ -16,15 +16,13 @@ sealed record WebhookResponse(
     Dictionary<string, string?>? AuditAnnotations
 )
 {
-    static readonly JsonSerializerOptions Json = new() { PropertyNamingPolicy = JsonNamingPolicy.CamelCase };
-
     /// <exception cref="WebhookException">It is no valid response to what was sent.</exception>
     public static WebhookResponse Read(JsonObject sent, JsonObject received, bool isMutating)
     {
         WebhookResponse response;
         try
         {
-            response = received["response"].Deserialize<WebhookResponse>(Json)
+            response = received["response"].Deserialize(AdmissionJson.Default.WebhookResponse)
                 ?? throw Invalid("webhook response was absent");
         }
         catch (JsonException malformed)

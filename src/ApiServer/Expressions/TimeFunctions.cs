@@ -1,5 +1,5 @@
 using System.Globalization;
-using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
@@ -66,7 +66,7 @@ static partial class TimeFunctions
     {
         try
         {
-            return text.Length > MaxLength ? null : Timestamp.Parser.ParseJson(JsonSerializer.Serialize(text));
+            return text.Length > MaxLength ? null : Timestamp.Parser.ParseJson(JsonValue.Create(text).ToJsonString());
         }
         catch (InvalidProtocolBufferException)
         {

@@ -17,7 +17,7 @@ static class NodePodList
         {
             pod.Remove("kind");
             pod.Remove("apiVersion");
-            items.Add(pod);
+            items.Add((JsonNode)pod);
         }
 
         JsonObject list = new()

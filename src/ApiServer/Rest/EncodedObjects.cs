@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Codec;
@@ -75,10 +74,9 @@ static class EncodedObjects
 
     public static byte[] Encode(Action<Utf8JsonWriter> write)
     {
-        var bytes = new ArrayBufferWriter<byte>(4096);
-        using (var writer = new Utf8JsonWriter(bytes, RecordWriter.Options))
-            write(writer);
-        return bytes.WrittenSpan.ToArray();
+        using var scratch = new Scratch(RecordWriter.Options);
+        write(scratch.Writer);
+        return scratch.Written.ToArray();
     }
 
     static JsonObject WithHeartbeat(JsonObject node, DateTimeOffset time)

@@ -66,7 +66,8 @@ sealed class ReadHandler(ClusterStore store, TimeProvider clock, VersionConverte
             start is null ? null : new ResourceKey(filter.StorageName, start.Namespace, start.Name)
         );
         var metadata = new JsonObject { ["resourceVersion"] = ResourceVersion.EndOf(state.Revision).ToString() };
-        if (limit > 0 && items.Take(limit + 1).ToList() is var page && page.Count > limit)
+        var page = limit > 0 ? items.Take(limit + 1).ToList() : null;
+        if (page?.Count > limit)
         {
             var remaining = filter.HasSelector
                 ? -1
@@ -79,10 +80,9 @@ sealed class ReadHandler(ClusterStore store, TimeProvider clock, VersionConverte
             ).ToString();
             if (remaining > 0)
                 metadata["remainingItemCount"] = remaining;
-            items = page.Take(limit);
         }
 
-        await view.WriteListAsync(metadata, items);
+        await view.WriteListAsync(metadata, page?.Take(limit) ?? items);
     }
 
     async Task<ClusterState> StateAsync(RestRequest request, int limit, ContinueToken? start)

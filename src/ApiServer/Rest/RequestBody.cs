@@ -116,6 +116,13 @@ public sealed record RequestBody(JsonNode? Json, IReadOnlyList<string> Duplicate
         while (true)
         {
             var read = await reader.ReadAsync(request.Token);
+            if (read is { IsCompleted: true, Buffer.Length: <= MaxBytes } && bytes.WrittenCount == 0)
+            {
+                var whole = read.Buffer.ToArray();
+                reader.AdvanceTo(read.Buffer.End);
+                return whole;
+            }
+
             foreach (var segment in read.Buffer)
                 bytes.Write(segment.Span);
             reader.AdvanceTo(read.Buffer.End);

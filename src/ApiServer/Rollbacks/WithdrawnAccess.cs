@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.Schemas;
 using Orchestrator.ApiServer.Access;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
@@ -131,7 +132,7 @@ public sealed class WithdrawnAccess(ClusterState then, ClusterState now, Cluster
         {
             foreach (var part in role.Field("rules").Items().SelectMany(rule => PartsCovered(rule, other)))
             {
-                var rule = PolicyRule.Read(JsonSerializer.SerializeToElement(part));
+                var rule = PolicyRule.Read(JsonElement.Parse(part.ToJsonString()));
                 if (Covers(kept, rule))
                     continue;
                 kept.Add(rule);
@@ -157,7 +158,7 @@ public sealed class WithdrawnAccess(ClusterState then, ClusterState now, Cluster
                 if (verbs.ToList() is not [_, ..] shared)
                     continue;
                 var part = JsonObject.Create(json)!; // as above
-                part["verbs"] = JsonSerializer.SerializeToNode(shared);
+                part["verbs"] = shared.ToJsonStrings();
                 part["resources"] = new JsonArray(resource);
                 yield return part;
             }
@@ -167,7 +168,13 @@ public sealed class WithdrawnAccess(ClusterState then, ClusterState now, Cluster
     static bool Covers(IReadOnlyList<PolicyRule> held, PolicyRule rule) =>
         rule.Size <= MaxPermissions
             ? !rule.NotCoveredBy(held).Any()
-            : held.Any(each => JsonSerializer.Serialize(each) == JsonSerializer.Serialize(rule));
+            : held.Any(each =>
+                each.Verbs.SequenceEqual(rule.Verbs)
+                && each.Groups.SequenceEqual(rule.Groups)
+                && each.Resources.SequenceEqual(rule.Resources)
+                && each.Names.SequenceEqual(rule.Names)
+                && each.Paths.SequenceEqual(rule.Paths)
+            );
 
     static bool IsBound(ClusterState state, Resource role) =>
         role.Metadata.Labels.Keys.Any(label => label.Contains("aggregate-to", StringComparison.Ordinal))

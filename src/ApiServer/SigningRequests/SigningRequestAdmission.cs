@@ -97,7 +97,7 @@ sealed class SigningRequestAdmission : IAdmissionPlugin
         {
             condition["lastUpdateTime"] ??= JsonFields.Timestamp(now);
             condition["lastTransitionTime"] ??= JsonFields.Timestamp(now);
-            (status["conditions"] ??= new JsonArray()).AsArray().Add(condition);
+            (status["conditions"] ??= new JsonArray()).AsArray().Add((JsonNode)condition);
         }
 
         if (wanted.Certificate is { Length: > 0 } certificate)

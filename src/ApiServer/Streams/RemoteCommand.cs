@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
 using System.Threading.Channels;
 using Google.Protobuf;
 using Grpc.Core;
@@ -19,8 +20,6 @@ sealed class RemoteCommand(INodeGateway nodes, string node, ExecStart start, Tim
 
     /// <summary>A size is a JSON object with two numbers.</summary>
     const int MaxSizeBytes = 256;
-
-    static readonly JsonSerializerOptions SizeOptions = new() { PropertyNameCaseInsensitive = true };
 
     /// <summary>Only the latest size matters.</summary>
     readonly Channel<TerminalSize> _sizes = Channel.CreateBounded<TerminalSize>(
@@ -125,7 +124,7 @@ sealed class RemoteCommand(INodeGateway nodes, string node, ExecStart start, Tim
                     pending.Add(each);
                     if (each != '}' && pending.Count < MaxSizeBytes)
                         continue;
-                    if (JsonSerializer.Deserialize<Size>([.. pending], SizeOptions) is { } size)
+                    if (JsonSerializer.Deserialize([.. pending], SizeJson.Default.Size) is { } size)
                         _sizes.Writer.TryWrite(new TerminalSize { Columns = size.Width, Rows = size.Height });
                     pending.Clear();
                 }
@@ -154,3 +153,7 @@ sealed class RemoteCommand(INodeGateway nodes, string node, ExecStart start, Tim
 
     internal sealed record Size(ushort Width, ushort Height);
 }
+
+[JsonSourceGenerationOptions(PropertyNameCaseInsensitive = true)]
+[JsonSerializable(typeof(RemoteCommand.Size))]
+sealed partial class SizeJson : JsonSerializerContext;

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
 using System.Text;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Orchestrator.ApiMachinery.Decoding;
 using Orchestrator.ApiMachinery.Errors;
@@ -41,7 +40,7 @@ public sealed class WebhookClient(ClusterStore store, INodeGateway nodes, TimePr
     /// <exception cref="WebhookException">There was no JSON object with a success code in time.</exception>
     public Task<JsonObject> PostAsync(ClientConfig config, JsonObject review, TimeSpan timeout, CancellationToken token)
     {
-        var body = JsonSerializer.SerializeToUtf8Bytes(review);
+        var body = Encoding.UTF8.GetBytes(review.ToJsonString());
         return CallAsync(
             config,
             url => new HttpRequestMessage(HttpMethod.Post, $"{url}?timeout={timeout.TotalSeconds:0}s")

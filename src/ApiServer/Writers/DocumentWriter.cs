@@ -1,6 +1,8 @@
 using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.Codec;
 using Orchestrator.ApiMachinery.Defaulting;
 using Orchestrator.ApiMachinery.Errors;
+using Orchestrator.ApiMachinery.Patching;
 using Orchestrator.ApiMachinery.Records;
 using Orchestrator.ApiMachinery.Registry;
 using Orchestrator.ApiMachinery.ServerSideApply;
@@ -35,6 +37,9 @@ public sealed partial class DocumentWriter(Draft draft, WriteTarget target)
     readonly ObjectCodec _codec = new(draft.Registry, target.Kind);
     readonly BodyDecoder _decoder = new(target, target.Kind.ApiVersion, target.Kind.Kind, target.Kind.Schema);
 
+    /// <summary>The top-level parts that the documents of this write lack, and that stay as they are stored.</summary>
+    string[] _omitted = [];
+
     ResourceDefinition Kind => target.Kind;
 
     FieldOwner Owner => new(target.Manager, Kind.ApiVersion, target.Subresource, draft.Now);
@@ -46,7 +51,7 @@ public sealed partial class DocumentWriter(Draft draft, WriteTarget target)
         var decoded = _decoder.Decode(body);
         if (decoded["metadata"]?["resourceVersion"] is not null && target.Name.Length == 0)
             throw ApiException.BadRequest("resourceVersion should not be set on objects to be created");
-        AddCreate(FieldTracking.Update(null, Defaulted(decoded, null), Kind, Owner));
+        AddCreate(decoded, FieldTracking.Update(null, Defaulted(decoded, null), () => FieldOwners.None, Kind, Owner));
     }
 
     public void Replace(JsonObject body)
@@ -67,11 +72,7 @@ public sealed partial class DocumentWriter(Draft draft, WriteTarget target)
                 target.Name,
                 $"Precondition failed: UID in precondition: {uid}, UID in object meta: {live.Metadata.Uid}"
             );
-        AddUpdate(
-            live,
-            before,
-            FieldTracking.Update(before, Confined(live, before, Defaulted(decoded, before)), Kind, Owner)
-        );
+        Track(live, before, Confined(live, before, Defaulted(decoded, before)));
     }
 
     public void Patch(PatchType type, JsonNode? patch)
@@ -95,16 +96,45 @@ public sealed partial class DocumentWriter(Draft draft, WriteTarget target)
             return;
         }
 
-        var (live, before) = Live();
-        var patched = Defaulted(_decoder.Patch(before, type, patch), before);
-        AddUpdate(live, before, FieldTracking.Update(before, Confined(live, before, patched), Kind, Owner));
+        // A JSON patch can reach anything, and so can a directive at the top.
+        var named =
+            type == PatchType.Json || patch is not JsonObject fields || fields.Any(each => each.Key.StartsWith('$'))
+                ? null
+                : fields;
+        var (live, before) = Live(
+            withOwners: named is null
+                || (named["metadata"] as JsonObject)?.Any(each => each.Key.Contains("managedFields")) == true,
+            isUntouched: part => named?.ContainsKey(part) == false
+        );
+        Track(live, before, Confined(live, before, Defaulted(_decoder.Patch(before, type, patch), before)));
     }
 
+    /// <param name="withOwners">Whether the document has its managed fields.</param>
+    /// <param name="isUntouched">Whether the request leaves spec or status alone. Such a part is left out where possible.</param>
     /// <exception cref="ApiException">404.</exception>
-    internal (Resource Resource, JsonObject Document) Live() =>
-        draft.State.Find(target.Key) is { } live
-            ? (live, _codec.Present(live))
-            : throw ApiException.NotFound(Kind, target.Name);
+    internal (Resource Resource, JsonObject Document) Live(
+        bool withOwners = false,
+        Func<string, bool>? isUntouched = null
+    )
+    {
+        var live = draft.State.Find(target.Key) ?? throw ApiException.NotFound(Kind, target.Name);
+        _omitted =
+            isUntouched is null || target.Subresource is not ("" or "status")
+                ? []
+                :
+                [
+                    .. _codec
+                        .IndependentParts(live)
+                        .Where(part => isUntouched(part) && !(IsStatusWrite && part == "status")),
+                ];
+        // The conversions of a custom resource are cached for this very record.
+        var document = WithoutOmitted(
+            _codec.Present(withOwners || Kind.Custom is not null ? live : Unowned(live), null, _omitted)
+        );
+        if (!withOwners)
+            FieldOwners.RemoveFrom(document);
+        return (live, document);
+    }
 
     /// <exception cref="ApiException">409, if the client names another version than the stored one.</exception>
     internal void CheckVersion(Resource live, JsonObject sent)
@@ -119,13 +149,14 @@ public sealed partial class DocumentWriter(Draft draft, WriteTarget target)
             throw ApiException.Conflict(Kind, target.Name, Modified);
     }
 
-    internal void AddUpdate(Resource live, JsonObject before, JsonObject after)
+    internal void AddUpdate(Resource live, JsonObject before, JsonObject after, FieldOwners owners)
     {
-        if (live is Pod)
+        FieldOwners.RemoveFrom(before);
+        if (live is Pod && !_omitted.Contains("spec"))
             DefaultTolerations.Add(new TreeObject(after, Kind.Schema));
         // Writing a custom resource back unchanged is how it is migrated to a new storage version.
         var isOutdated = Kind.Custom is not null && live.ApiVersion != (Kind.StoredAs ?? Kind.ApiVersion);
-        if (!isOutdated && JsonNode.DeepEquals(before, FieldTracking.WithoutTimeOnlyChanges(before, after)))
+        if (!isOutdated && JsonValues.Equal(before, after) && owners.Match(live.Metadata.ManagedFields))
         {
             Add(new WriteStep(Index, null) { Resource = live });
             return;
@@ -133,7 +164,7 @@ public sealed partial class DocumentWriter(Draft draft, WriteTarget target)
 
         if (live is Service)
             ServiceTypeChange.DropStaleFields(before, after);
-        var updated = _codec.Store(after, (live, before));
+        var updated = Owned(_codec.Store(after, (Unowned(live), before)), owners);
         Add(
             new WriteStep(
                 Index,
@@ -144,36 +175,85 @@ public sealed partial class DocumentWriter(Draft draft, WriteTarget target)
 
     bool IsStatusWrite => target.Subresource is "status" or "approval";
 
+    static Resource Unowned(Resource resource) =>
+        resource.Metadata.ManagedFields.Count == 0
+            ? resource
+            : resource with
+            {
+                Metadata = resource.Metadata with { ManagedFields = [] },
+            };
+
+    Resource Owned(Resource resource, FieldOwners owners) =>
+        owners.AreTooDeep
+            ? throw Invalid(
+                "metadata.managedFields",
+                $"Invalid value: is nested more than {RecordReader.MaxDepth} levels deep"
+            )
+            : resource with
+            {
+                Metadata = resource.Metadata with { ManagedFields = owners.Encode() },
+            };
+
+    void Track(Resource live, JsonObject before, JsonObject after)
+    {
+        FieldOwners.RemoveFrom(before);
+        var owners = FieldTracking.Update(
+            before,
+            after,
+            () => FieldOwners.Of(live.Metadata.ManagedFields),
+            Kind,
+            Owner
+        );
+        AddUpdate(live, before, after, owners);
+    }
+
+    JsonObject WithoutOmitted(JsonObject document)
+    {
+        foreach (var part in _omitted)
+            document.Remove(part);
+        return document;
+    }
+
     void Apply(JsonObject configuration)
     {
         if (_decoder.StrictYamlError is { } yaml)
             throw ApiException.BadRequest($"error strict decoding YAML: error converting YAML to JSON: {yaml}");
         if (draft.State.Find(target.Key) is null && target.Subresource.Length == 0)
         {
-            var created = _decoder.Decode(FieldTracking.Apply(null, configuration, Kind, Owner, target.Force));
+            var (applied, first) = FieldTracking.Apply(
+                null,
+                FieldOwners.None,
+                configuration,
+                Kind,
+                Owner,
+                target.Force
+            );
+            var created = _decoder.Decode(applied);
             if ((string?)created["metadata"]?["uid"] is { } uid)
                 throw ApiException.Conflict(
                     Kind,
                     target.Name,
                     $"uid mismatch: the provided object specified UID {uid}, and no existing object was found"
                 );
-            AddCreate(Defaulted(created, null));
+            AddCreate(Defaulted(created, null), first);
             return;
         }
 
-        var (live, before) = Live();
-        var merged = _decoder.Decode(FieldTracking.Apply(before, configuration, Kind, Owner, target.Force));
-        AddUpdate(live, before, Confined(live, before, Defaulted(merged, before)));
+        // An apply that lacks a spec may have to prune the stored one.
+        var (live, before) = Live(isUntouched: part => part == "status" && !configuration.ContainsKey(part));
+        var stored = FieldOwners.Of(live.Metadata.ManagedFields);
+        var (merged, owners) = FieldTracking.Apply(before, stored, configuration, Kind, Owner, target.Force);
+        AddUpdate(live, before, Confined(live, before, Defaulted(_decoder.Decode(merged), before)), owners);
     }
 
-    void AddCreate(JsonObject document)
+    void AddCreate(JsonObject document, FieldOwners owners)
     {
         foreach (var name in ServerSet)
             document["metadata"]?.AsObject().Remove(name);
         // A node registers with its status. Of all others it is observed later.
         if (HasStatus && Kind.StorageName != Node.KindName)
             document.Remove("status");
-        Add(new WriteStep(Index, new Create(_codec.Store(document, null))));
+        Add(new WriteStep(Index, new Create(Owned(_codec.Store(document, null), owners))));
     }
 
     void Add(WriteStep step)
@@ -187,6 +267,7 @@ public sealed partial class DocumentWriter(Draft draft, WriteTarget target)
     /// <summary>Warns before the defaults are added, so only of what the client set.</summary>
     JsonObject Defaulted(JsonObject decoded, JsonObject? before)
     {
+        WithoutOmitted(decoded); // decoding and defaults add empty ones
         if (target.Subresource.Length == 0 && Kind.StoredAs is null)
         {
             var added = IneffectiveFields.AddedIn(decoded, before, FieldTable.Of(Kind));
@@ -194,7 +275,7 @@ public sealed partial class DocumentWriter(Draft draft, WriteTarget target)
         }
 
         UpstreamDefaults.Apply(decoded, Kind.Schema);
-        return decoded;
+        return WithoutOmitted(decoded);
     }
 
     /// <summary>Puts back what this write may not change: the server's metadata, and either the status or all but that.</summary>
@@ -221,7 +302,6 @@ public sealed partial class DocumentWriter(Draft draft, WriteTarget target)
 
         var confined = before.DeepClone().AsObject();
         Copy(sent, confined, "status");
-        Copy(sent["metadata"], confined["metadata"], "managedFields");
         if (Kind.IsBuiltIn)
             Copy(
                 sent["metadata"],

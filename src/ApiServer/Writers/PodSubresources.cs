@@ -13,7 +13,6 @@ static class PodSubresources
     public static JsonObject Confine(string subresource, JsonObject before, JsonObject sent)
     {
         var confined = before.DeepClone().AsObject();
-        DocumentWriter.Copy(sent["metadata"], confined["metadata"], "managedFields");
         var (from, to) = (sent["spec"], confined["spec"]);
         if (subresource == PodUpdateRules.EphemeralContainers)
         {

@@ -58,7 +58,7 @@ sealed class ScaleWriter(Draft draft, WriteTarget target)
 
     void Write(Func<JsonObject, JsonObject> change, bool isApply)
     {
-        var (live, before) = _parent.Live();
+        var (live, before) = _parent.Live(withOwners: true);
         var scale = change(Present(before, target.Kind));
         _parent.CheckVersion(live, scale);
         var replicas = ReplicasAt(scale, OfWorkloads.Spec);
@@ -72,7 +72,8 @@ sealed class ScaleWriter(Draft draft, WriteTarget target)
         var path = (target.Kind.Custom?.Scale ?? OfWorkloads).Spec;
         var after = WithReplicas(before, target.Kind, replicas);
         var owner = new FieldOwner(target.Manager, target.Kind.ApiVersion, target.Subresource, draft.Now);
-        _parent.AddUpdate(live, before, FieldTracking.Scale(before, after, owner, isApply, target.Force, path));
+        after = FieldTracking.Scale(before, after, owner, isApply, target.Force, path);
+        _parent.AddUpdate(live, before, after, FieldOwners.TakeFrom(after) ?? FieldOwners.None);
         draft.Steps[^1] = draft.Steps[^1] with { Warnings = _decoder.Warnings };
     }
 

@@ -47,9 +47,6 @@ static partial class Libc
     [LibraryImport("libc", EntryPoint = "prctl", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int Prctl(int operation, string argument);
 
-    [LibraryImport("libc", EntryPoint = "gnu_get_libc_version")]
-    public static partial nint GlibcVersion();
-
     [LibraryImport("libc", EntryPoint = "malloc_trim")]
     public static partial int MallocTrim(nuint pad);
 

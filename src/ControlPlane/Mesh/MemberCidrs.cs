@@ -77,7 +77,9 @@ static class MemberCidrs
     static Operation? Store(ClusterState state, IEnumerable<NetworkMember> members)
     {
         var sorted = members.OrderBy(each => each.Name, StringComparer.Ordinal).ToList();
-        return sorted.SequenceEqual(NetworkMember.All(state)) ? null : state.Put(NetworkMember.RecordKey.Name, sorted);
+        return sorted.SequenceEqual(NetworkMember.All(state))
+            ? null
+            : state.Put(NetworkMember.RecordKey.Name, sorted, ControlPlaneJson.Default.ListNetworkMember);
     }
 
     // Every node will send packets there.

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization.Metadata;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
 using Orchestrator.Model.State;
 using Orchestrator.Model.Storage;
@@ -20,8 +22,10 @@ sealed record SeenRevisions(
     long Session,
     long Inventory,
     long Member
-)
+) : IJsonRecord<SeenRevisions>
 {
+    static JsonTypeInfo<SeenRevisions> IJsonRecord<SeenRevisions>.Json => ControlPlaneJson.Default.SeenRevisions;
+
     public static SeenRevisions Of(ClusterState state, string node, DateTimeOffset now) =>
         new(
             VolumeIdentity.ClusterOf(state),

@@ -54,7 +54,9 @@ sealed partial class Watermarks(Func<byte[], byte[]> seal, Func<byte[], byte[]> 
         Watermark watermark = new() { Nodes = { nodes } };
         try
         {
-            watermark.Proof = ByteString.CopyFrom(seal([.. Header, .. JsonSerializer.SerializeToUtf8Bytes(seen)]));
+            watermark.Proof = ByteString.CopyFrom(
+                seal([.. Header, .. JsonSerializer.SerializeToUtf8Bytes(seen, ControlPlaneJson.Default.SeenRevisions)])
+            );
         }
         catch (IOException failure)
         {
@@ -128,7 +130,9 @@ sealed partial class Watermarks(Func<byte[], byte[]> seal, Func<byte[], byte[]> 
         try
         {
             var plain = unseal(presented.Proof.ToByteArray()).AsSpan();
-            return plain.StartsWith(Header) ? JsonSerializer.Deserialize<SeenRevisions>(plain[Header.Length..]) : null;
+            return plain.StartsWith(Header)
+                ? JsonSerializer.Deserialize(plain[Header.Length..], ControlPlaneJson.Default.SeenRevisions)
+                : null;
         }
         catch (CryptographicException)
         {

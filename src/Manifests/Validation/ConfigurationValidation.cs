@@ -97,6 +97,6 @@ static partial class ConfigurationValidation
         }
     }
 
-    [GeneratedRegex("^[-._a-zA-Z0-9]+$", RegexOptions.CultureInvariant)]
+    [GeneratedRegex("^[-._a-zA-Z0-9]+\\z", RegexOptions.CultureInvariant)]
     private static partial Regex KeyText();
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Orchestrator.Model.Values;
 
 namespace Orchestrator.Manifests.Validation;
@@ -18,6 +19,11 @@ sealed class Findings
         if (!holds) Warnings.Add((path, consequence));
     }
 
+    public void Supported(bool holds, [InterpolatedStringHandlerArgument(nameof(holds))] ref FindingText path, string consequence)
+    {
+        if (!holds) Warnings.Add((path.Take(), consequence));
+    }
+
     public void Add(string path, ErrorMessage message) => _all.Add((path, message));
 
     public void Require(bool holds, string path, ErrorMessage message)
@@ -25,9 +31,21 @@ sealed class Findings
         if (!holds) Add(path, message);
     }
 
+    public void Require(bool holds, [InterpolatedStringHandlerArgument(nameof(holds))] ref FindingText path, ErrorMessage message)
+    {
+        if (!holds) Add(path.Take(), message);
+    }
+
+    [OverloadResolutionPriority(1)]
+    public void Require(bool holds, [InterpolatedStringHandlerArgument(nameof(holds))] ref FindingText path, [InterpolatedStringHandlerArgument(nameof(holds))] ref FindingText message)
+    {
+        if (!holds) Add(path.Take(), message.Take());
+    }
+
     /// <summary>Names every value that stands twice.</summary>
     public void Unique<T>(IReadOnlyList<T> items, Func<T, string?> valueOf, Func<int, string> pathOf)
     {
+        if (items.Count < 2) return;
         var seen = new HashSet<string>(StringComparer.Ordinal);
         for (var i = 0; i < items.Count; i++)
         {

@@ -6,16 +6,19 @@ namespace Orchestrator.Manifests.Validation;
 /// <summary>What probes and lifecycle hooks do: the same few actions.</summary>
 static class PodActionValidation
 {
-    public static void Lifecycle(Findings findings, string path, Lifecycle? lifecycle)
+    public static void Lifecycle(Findings findings, string path, Lifecycle lifecycle)
     {
-        Handler(findings, $"{path}.postStart", lifecycle?.PostStart);
-        Handler(findings, $"{path}.preStop", lifecycle?.PreStop);
+        Handler(findings, $"{path}.postStart", lifecycle.PostStart);
+        Handler(findings, $"{path}.preStop", lifecycle.PreStop);
     }
 
-    public static void OneOf(Findings findings, string path, params IReadOnlyList<(string Name, object? Action)> actions)
+    public static void OneOf(Findings findings, string path, params ReadOnlySpan<(string Name, object? Action)> actions)
     {
-        var names = actions.Select(each => each.Name).ToList();
-        findings.Require(actions.Count(each => each.Action is not null) == 1, path, (names.Contains("httpGet") ? ErrorCode.NotOneHandler : ErrorCode.Invalid).With($"needs exactly one of {string.Join(", ", names[..^1])} and {names[^1]}"));
+        var present = 0;
+        foreach (var (_, action) in actions) present += action is null ? 0 : 1;
+        if (present == 1) return;
+        var names = actions.ToArray().Select(each => each.Name).ToList();
+        findings.Add(path, (names.Contains("httpGet") ? ErrorCode.NotOneHandler : ErrorCode.Invalid).With($"needs exactly one of {string.Join(", ", names[..^1])} and {names[^1]}"));
     }
 
     public static void Actions(Findings findings, string path, HttpGetAction? http, TcpSocketAction? tcp, ExecAction? exec)

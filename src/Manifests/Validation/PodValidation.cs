@@ -11,6 +11,7 @@ static class PodValidation
     /// <param name="path">Of the pod's or its template's metadata.</param>
     public static void Annotations(Findings findings, string path, ObjectMeta metadata)
     {
+        if (metadata.Annotations.Count == 0) return;
         Dependencies.Read(metadata.Annotations, problem => findings.Add($"{path}.annotations.{Dependencies.Annotation}", problem));
         PodIsolationValidation.Annotations(findings, path, metadata);
         Bandwidth.Read(metadata.Annotations, Report);
@@ -67,12 +68,19 @@ static class PodValidation
     }
 
     /// <summary>Init, regular and ephemeral containers, each with its path.</summary>
-    public static List<(string Path, Container Container)> ContainersOf(string path, PodSpec spec) =>
-    [
-        .. spec.InitContainers.Select((each, i) => ($"{path}.initContainers[{i}]", each)),
-        .. spec.Containers.Select((each, i) => ($"{path}.containers[{i}]", each)),
-        .. spec.EphemeralContainers.Select((each, i) => ($"{path}.ephemeralContainers[{i}]", each)),
-    ];
+    public static List<(string Path, Container Container)> ContainersOf(string path, PodSpec spec)
+    {
+        List<(string, Container)> all = new(spec.InitContainers.Count + spec.Containers.Count + spec.EphemeralContainers.Count);
+        Add("initContainers", spec.InitContainers);
+        Add("containers", spec.Containers);
+        Add("ephemeralContainers", spec.EphemeralContainers);
+        return all;
+
+        void Add(string list, IReadOnlyList<Container> containers)
+        {
+            for (var i = 0; i < containers.Count; i++) all.Add(($"{path}.{list}[{i}]", containers[i]));
+        }
+    }
 
     static void Container(Findings findings, string path, Container container, IReadOnlyList<Volume> volumes)
     {
@@ -94,7 +102,7 @@ static class PodValidation
         for (var i = 0; i < container.VolumeMounts.Count; i++)
         {
             var mount = container.VolumeMounts[i];
-            findings.Require(volumes.Any(volume => volume.Name == mount.Name), $"{path}.volumeMounts[{i}].name", ErrorCode.NotFound.With($"there is no volume {mount.Name} in this pod"));
+            if (!volumes.Any(volume => volume.Name == mount.Name)) findings.Add($"{path}.volumeMounts[{i}].name", ErrorCode.NotFound.With($"there is no volume {mount.Name} in this pod"));
             InContainer(findings, $"{path}.volumeMounts[{i}].mountPath", mount.MountPath);
             if (mount.SubPath is { } sub) findings.Require(IsRelative(sub), $"{path}.volumeMounts[{i}].subPath", "must be a path inside the volume, without ..");
             if (mount.SubPathExpr is { } named) findings.Require(IsRelative(named), $"{path}.volumeMounts[{i}].subPathExpr", "must be a path inside the volume, without ..");
@@ -103,12 +111,12 @@ static class PodValidation
 
         ExternalVolumeValidation.Devices(findings, path, container, volumes);
         findings.Unique(container.VolumeMounts, mount => mount.MountPath, i => $"{path}.volumeMounts[{i}].mountPath");
-        PodActionValidation.Lifecycle(findings, $"{path}.lifecycle", container.Lifecycle);
+        if (container.Lifecycle is { } hooks) PodActionValidation.Lifecycle(findings, $"{path}.lifecycle", hooks);
         if (container.TerminationMessagePath is { } message) InContainer(findings, $"{path}.terminationMessagePath", message);
-        Seccomp(findings, $"{path}.securityContext.seccompProfile", container.SecurityContext?.SeccompProfile);
-        Probe(findings, $"{path}.startupProbe", container.StartupProbe, mustSucceedOnce: true);
-        Probe(findings, $"{path}.readinessProbe", container.ReadinessProbe, mustSucceedOnce: false);
-        Probe(findings, $"{path}.livenessProbe", container.LivenessProbe, mustSucceedOnce: true);
+        if (container.SecurityContext?.SeccompProfile is { } profile) Seccomp(findings, $"{path}.securityContext.seccompProfile", profile);
+        if (container.StartupProbe is { } startup) Probe(findings, $"{path}.startupProbe", startup, mustSucceedOnce: true);
+        if (container.ReadinessProbe is { } readiness) Probe(findings, $"{path}.readinessProbe", readiness, mustSucceedOnce: false);
+        if (container.LivenessProbe is { } liveness) Probe(findings, $"{path}.livenessProbe", liveness, mustSucceedOnce: true);
     }
 
     static void HostnameOverride(Findings findings, string path, PodSpec spec)
@@ -135,16 +143,15 @@ static class PodValidation
         foreach (var (name, amount) in resources.Requests)
         {
             findings.Require(amount.Value >= 0, $"{path}.requests.{name}", ErrorMessage.Negative);
-            if (resources.Limits.TryGetValue(name, out var limit))
-                findings.Require(amount <= limit, $"{path}.requests.{name}", ErrorCode.RequestExceedsLimit.With($"{amount} is more than the limit {limit}", $"{limit}"));
+            if (resources.Limits.TryGetValue(name, out var limit) && amount > limit)
+                findings.Add($"{path}.requests.{name}", ErrorCode.RequestExceedsLimit.With($"{amount} is more than the limit {limit}", $"{limit}"));
         }
 
         foreach (var (name, amount) in resources.Limits) findings.Require(amount.Value >= 0, $"{path}.limits.{name}", ErrorMessage.Negative);
     }
 
-    static void Probe(Findings findings, string path, Probe? probe, bool mustSucceedOnce)
+    static void Probe(Findings findings, string path, Probe probe, bool mustSucceedOnce)
     {
-        if (probe is null) return;
         PodActionValidation.OneOf(findings, path, ("httpGet", probe.HttpGet), ("tcpSocket", probe.TcpSocket), ("exec", probe.Exec), ("grpc", probe.Grpc));
         findings.Require(probe.InitialDelaySeconds >= 0, $"{path}.initialDelaySeconds", ErrorMessage.Negative);
         findings.Require(probe.PeriodSeconds > 0, $"{path}.periodSeconds", ErrorMessage.NotPositive);

@@ -153,6 +153,7 @@ static class VolumeValidation
 
     static void Repeated(Findings findings, string path, IEnumerable<string> files)
     {
+        if (files.Count() < 2) return;
         HashSet<string> seen = [];
         foreach (var (i, file) in files.Index())
             findings.Supported(seen.Add(file), $"{path}.items[{i}].path", $"{file} is repeated; the last one counts");

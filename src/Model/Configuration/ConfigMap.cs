@@ -27,5 +27,9 @@ public sealed record ConfigMap() : Resource("v1", KindName)
         .Concat(BinaryData.Select(each => KeyValuePair.Create(each.Key, Convert.FromBase64String(each.Value))))
         .OrderBy(each => each.Key, StringComparer.Ordinal);
 
-    public override bool SameSpecAs(Resource other) => other is ConfigMap same && ModelJson.Same(this with { Metadata = new() }, same with { Metadata = new() });
+    // Most changes are of the data, and are found without encoding it.
+    public override bool SameSpecAs(Resource other) =>
+        other is ConfigMap same
+        && Data.All(each => same.Data.GetValueOrDefault(each.Key) == each.Value)
+        && ModelJson.Same(this with { Metadata = new() }, same with { Metadata = new() });
 }

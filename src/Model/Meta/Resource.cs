@@ -11,8 +11,10 @@ public abstract record Resource(
     [property: JsonPropertyOrder(-9)] string ApiVersion,
     [property: JsonPropertyOrder(-8)] string Kind) : Extensible
 {
+    static readonly ObjectMeta NoMetadata = new();
+
     [JsonPropertyOrder(-7)]
-    public ObjectMeta Metadata { get; init => field = value ?? new(); } = new();
+    public ObjectMeta Metadata { get; init => field = value ?? NoMetadata; } = NoMetadata;
 
     [JsonIgnore]
     public string Name => Metadata.Name;
@@ -48,12 +50,15 @@ public abstract record Resource<TSpec, TStatus>(string ApiVersion, string Kind) 
     where TSpec : class, new()
     where TStatus : class, new()
 {
+    static readonly TSpec NoSpec = new();
+    static readonly TStatus NoStatus = new();
+
     [JsonPropertyOrder(1)]
-    public TSpec Spec { get; init => field = value ?? new(); } = new();
+    public TSpec Spec { get; init => field = value ?? NoSpec; } = NoSpec;
 
     [JsonPropertyOrder(2)]
     [SystemWritten]
-    public TStatus Status { get; init => field = value ?? new(); } = new();
+    public TStatus Status { get; init => field = value ?? NoStatus; } = NoStatus;
 
     public override Resource WithStatusOf(Resource other) => this with { Status = ((Resource<TSpec, TStatus>)other).Status };
 
@@ -61,7 +66,7 @@ public abstract record Resource<TSpec, TStatus>(string ApiVersion, string Kind) 
 
     public override bool SameStatusAs(Resource other) => other is Resource<TSpec, TStatus> same && (ReferenceEquals(Status, same.Status) || ModelJson.Same(Status, same.Status));
 
-    public override Resource WithoutStatus() => this with { Status = new TStatus() };
+    public override Resource WithoutStatus() => this with { Status = NoStatus };
 
     public override bool SameSpecAs(Resource other) =>
         other is Resource<TSpec, TStatus> same && (ReferenceEquals(Spec, same.Spec) || ModelJson.Same(Spec, same.Spec));

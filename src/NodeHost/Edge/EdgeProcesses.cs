@@ -25,6 +25,8 @@ static class EdgeProcesses
 
     static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
+    static readonly string Proxy = Path.Combine(AppContext.BaseDirectory, "orchd-proxy");
+
     /// <summary>What is meant for the daemon alone: its options, the join token among them, and sd_notify(3).</summary>
     static readonly string[] DaemonVariables = ["ORCHD_", "NOTIFY_SOCKET", "WATCHDOG_"];
 
@@ -33,9 +35,7 @@ static class EdgeProcesses
     {
         // The run directory is there for tools that look for a node's processes: the shims name it too.
         string[] arguments = [Subcommand, IdOf(settings.DataDirectory), settings.RunDirectory];
-        // Without the JIT's profile, an HTTP/1.1 request takes over a fifth more CPU time.
-        var isNative = settings.Ingress is null && NativeProgram.IsUsable;
-        var program = isNative ? NativeProgram.Location : Path.Combine(AppContext.BaseDirectory, "orchd");
+        var program = settings.Ingress is null && NativeProgram.IsUsable ? NativeProgram.Location : Proxy;
         ProcessStartInfo start = new(program, arguments)
         {
             RedirectStandardInput = true,
@@ -51,13 +51,9 @@ static class EdgeProcesses
                 .ToList()
         )
             start.Environment.Remove(name);
-        if (!isNative)
-        {
-            start.Environment.TryAdd("DOTNET_TieredPGO", "1");
-            start.Environment.TryAdd("DOTNET_TC_CallCountThreshold", "7D0"); // 2,000 calls make a better profile
-            start.Environment.TryAdd("DOTNET_GCgen0size", "800000"); // 8 MiB; the default follows the CPU cache, from 256 KiB to hundreds of MiB
-            start.Environment.TryAdd("DOTNET_hostBuilder__reloadConfigOnChange", "false"); // no inotify instance for files that are never read
-        }
+        // Only a variable raises it. 8 MiB; the default follows the CPU cache, from 256 KiB to hundreds of MiB.
+        if (program == Proxy)
+            start.Environment.TryAdd("DOTNET_GCgen0size", "800000");
 
         using var process = Process.Start(start)!; // null only with the shell
         using var output = process.StandardOutput;

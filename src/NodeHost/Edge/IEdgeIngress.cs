@@ -3,7 +3,7 @@ using Orchestrator.NodeAgent.Networking.Vip;
 
 namespace Orchestrator.NodeHost.Edge;
 
-/// <summary>A running ingress. An interface, because only orchd contains one: it is faster on the JIT.</summary>
+/// <summary>A running ingress. An interface, because only orchd-proxy contains one: it is faster on the JIT.</summary>
 interface IEdgeIngress : IAsyncDisposable
 {
     /// <summary>Completes if a background service has thrown; the host has logged why.</summary>

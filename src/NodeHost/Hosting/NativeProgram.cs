@@ -14,16 +14,10 @@ static class NativeProgram
 {
     const string ArgumentsVariable = "ORCH_ARGUMENTS_FD";
 
-    /// <summary>What the packages are linked against. orchd itself runs on older ones.</summary>
-    public static readonly Version MinGlibc = new(2, 34);
-
     public static string Location { get; } = Path.Combine(AppContext.BaseDirectory, "orchd-node");
 
-    /// <summary>False after <c>dotnet build</c> alone, or with an older glibc; orchd then runs the same code itself.</summary>
-    public static bool IsUsable =>
-        File.Exists(Location)
-        && Version.TryParse(Marshal.PtrToStringUTF8(Libc.GlibcVersion()), out var glibc)
-        && glibc >= MinGlibc;
+    /// <summary>False in the demo's build, where orchd and orchd-proxy run the same code themselves.</summary>
+    public static bool IsUsable => File.Exists(Location);
 
     /// <summary>Replaces this process.</summary>
     /// <exception cref="StartException">The program can't be executed.</exception>
@@ -32,17 +26,9 @@ static class NativeProgram
         using var file = Libc.Own(Libc.MemfdCreate("arguments", 0), "memfd_create");
         RandomAccess.Write(file, Encoding.UTF8.GetBytes(string.Join('\0', arguments)), 0);
         Libc.Check(Libc.Setenv(ArgumentsVariable, $"{file.DangerousGetHandle()}", overwrite: 1), "setenv");
-        Exec(Location);
-    }
-
-    /// <summary>Replaces this process, with the same command line.</summary>
-    /// <exception cref="StartException">The program can't be executed.</exception>
-    public static void Exec(string program)
-    {
-        RemoveDiagnosticEndpoints();
-        _ = Libc.Execv(program, [.. File.ReadAllText("/proc/self/cmdline").Split('\0')[..^1], null]);
+        _ = Libc.Execv(Location, [.. File.ReadAllText("/proc/self/cmdline").Split('\0')[..^1], null]);
         throw new StartException(
-            $"{program} can't be executed: {Marshal.GetLastPInvokeErrorMessage()}; reinstall orchd"
+            $"{Location} can't be executed: {Marshal.GetLastPInvokeErrorMessage()}; reinstall orchd"
         );
     }
 
@@ -67,14 +53,4 @@ static class NativeProgram
 
     /// <summary>On the main thread. Monitoring, and the port check of <c>orch compose</c>, look for "orchd".</summary>
     public static void KeepProcessName() => Libc.Check(Libc.Prctl(Libc.PrSetName, "orchd"), "prctl PR_SET_NAME");
-
-    // The runtime removes them at its exit, which never comes.
-    static void RemoveDiagnosticEndpoints()
-    {
-        // Their names have the pid and the start time, which is the 22nd field in proc_pid_stat(5).
-        var key = $"{Environment.ProcessId}-{File.ReadAllText("/proc/self/stat").Split(") ")[^1].Split(' ')[19]}";
-        string[] names = [$"dotnet-diagnostic-{key}-socket", $"clr-debug-pipe-{key}-in", $"clr-debug-pipe-{key}-out"];
-        foreach (var path in names.Select(name => Path.Combine(Path.GetTempPath(), name)).Where(File.Exists))
-            File.Delete(path);
-    }
 }

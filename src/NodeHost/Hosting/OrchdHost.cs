@@ -201,7 +201,7 @@ static class OrchdHost
                 settings.LocalAddress, settings.Ports.Api, settings.Ports.Raft, settings.Ports.Silo);
         }
 
-        if (!NativeProgram.IsUsable) log.Information("{Program} is missing or glibc is older than {Glibc}, so agents use more memory", NativeProgram.Location, NativeProgram.MinGlibc);
+        if (!NativeProgram.IsUsable) log.Information("{Program} is missing, so agents use more memory", NativeProgram.Location);
         log.Information("health and metrics on {Health}, loopback only", settings.Health);
         foreach (var label in settings.Server ? [] : NodeAgent.Session.ProtectedLabels.Among(settings.Labels.Keys))
             log.Warning("--label {Label} is protected, so an agent can't set it; use `orch label node {Name}`", label, settings.Name);

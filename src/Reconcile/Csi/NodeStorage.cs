@@ -94,7 +94,7 @@ public static class NodeStorage
         if (error == "")
             fields.Remove("allocatedResourceStatuses");
         else
-            conditions.Add(ResizeError(error, now));
+            conditions.Add((JsonNode)ResizeError(error, now));
         if (conditions.Count > 0)
             fields["conditions"] = Element(conditions);
         var status = claim.Status with

@@ -30,7 +30,9 @@ public static class TokenMount
         if (!IsEnabled(state) || LacksAccount(state, pod))
             return pod;
         var account = state.Find(pod.ServiceAccountKey()) as Unstructured;
-        var name = JsonElement.Parse(JsonValue.Create(pod.Spec.ServiceAccountName()).ToJsonString());
+        var name = pod.Spec.ServiceAccountName() is not PodIdentity.DefaultAccount and var own
+            ? Json(own)
+            : DefaultName;
         var spec = pod.Spec with
         {
             OtherFields = new(pod.Spec.OtherFields ?? []) { [PodIdentity.AccountField] = name },
@@ -48,6 +50,10 @@ public static class TokenMount
         var wanted = PodIdentity.Automount(spec) ?? (account is null ? null : PodIdentity.Automount(account)) ?? true;
         return pod with { Spec = wanted ? Mounted(pod, spec) : spec };
     }
+
+    static readonly JsonElement DefaultName = Json(PodIdentity.DefaultAccount);
+
+    static JsonElement Json(string text) => JsonElement.Parse(JsonValue.Create(text).ToJsonString());
 
     static PodSpec Mounted(Pod pod, PodSpec spec)
     {

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Nodes;
@@ -12,7 +13,10 @@ namespace Orchestrator.ServerCore.Peering;
 /// <summary>The stored part of a <see cref="WireGuardReport"/>.</summary>
 /// <param name="StandbyKeys">Separated by spaces.</param>
 sealed record WireGuardRecord(string Key, string NextKey, bool BehindNat, int LinkMtu, string StandbyKeys, bool Ready)
+    : IJsonRecord<WireGuardRecord>
 {
+    static JsonTypeInfo<WireGuardRecord> IJsonRecord<WireGuardRecord>.Json => ServerJson.Default.WireGuardRecord;
+
     public const string Prefix = "wireguard-";
 
     public static ResourceKey KeyOf(string node) => JsonRecords.KeyOf(Prefix + node);
@@ -70,7 +74,7 @@ sealed record MeshState(
                 .Records(WireGuardRecord.Prefix)
                 .ToDictionary(
                     record => record.Name[WireGuardRecord.Prefix.Length..],
-                    record => JsonSerializer.Deserialize<WireGuardRecord>(record.Data)! // only servers write them
+                    record => JsonSerializer.Deserialize(record.Data, ServerJson.Default.WireGuardRecord)! // only servers write them
                 )
         );
     }

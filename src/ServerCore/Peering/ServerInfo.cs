@@ -36,13 +36,13 @@ sealed record ServerInfo(string Name, string Raft, string Api, string Version)
 
     public ResourceKey Key => new(Record.KindName, "", Prefix + Name);
 
-    public Record ToRecord() => new() { Metadata = new ObjectMeta { Name = Prefix + Name, Uid = Prefix + Name }, Data = JsonSerializer.Serialize(this) };
+    public Record ToRecord() => new() { Metadata = new ObjectMeta { Name = Prefix + Name, Uid = Prefix + Name }, Data = JsonSerializer.Serialize(this, ServerJson.Default.ServerInfo) };
 
     /// <summary>All that have said who they are, sorted by name.</summary>
     public static IReadOnlyList<ServerInfo> All(ClusterState state) =>
     [
         .. state.Records(Prefix)
-            .Select(record => JsonSerializer.Deserialize<ServerInfo>(record.Data)!), // only ToRecord writes them
+            .Select(record => JsonSerializer.Deserialize(record.Data, ServerJson.Default.ServerInfo)!), // only ToRecord writes them
     ];
 
     public static bool Is(ResourceKey key) => key.Kind == Record.KindName && key.Name.StartsWith(Prefix, StringComparison.Ordinal);

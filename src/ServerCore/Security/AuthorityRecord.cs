@@ -40,9 +40,9 @@ sealed record AuthorityRecord(IReadOnlyList<StoredRoot> Roots, RotationStage Sta
     public static Expect Unchanged(ClusterState state) =>
         new(Key, state.Find(Key)?.Metadata.Revision() ?? throw new StoreNotReadyException("the cluster's CA is not in the store yet"));
 
-    public static AuthorityRecord Parse(string json) => JsonSerializer.Deserialize<AuthorityRecord>(json)!; // only ToJson writes them
+    public static AuthorityRecord Parse(string json) => JsonSerializer.Deserialize(json, ServerJson.Default.AuthorityRecord)!; // only ToJson writes them
 
-    public string ToJson() => JsonSerializer.Serialize(this);
+    public string ToJson() => JsonSerializer.Serialize(this, ServerJson.Default.AuthorityRecord);
 
     /// <summary>Puts this into the place of what a state has, unless that is another by then.</summary>
     public Update Replacing(ClusterState state) =>

@@ -81,14 +81,15 @@ sealed class CertificateSigner(
     UpdateStatus Fail(SigningRequest request, string why) => WithStatus(request, status => status["conditions"]
                 ?.AsArray()
                 .Add(
-                    new JsonObject
-                    {
-                        ["type"] = "Failed",
-                        ["status"] = "True",
-                        ["reason"] = "SignerValidationFailure",
-                        ["message"] = why,
-                        ["lastUpdateTime"] = JsonFields.Timestamp(Now),
-                    }
+                    (JsonNode)
+                        new JsonObject
+                        {
+                            ["type"] = "Failed",
+                            ["status"] = "True",
+                            ["reason"] = "SignerValidationFailure",
+                            ["message"] = why,
+                            ["lastUpdateTime"] = JsonFields.Timestamp(Now),
+                        }
                 ));
 
     static UpdateStatus WithStatus(SigningRequest approved, Action<JsonNode> change)

@@ -1,6 +1,8 @@
 using System.Security.Cryptography;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Orchestrator.Contracts.Security;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.ServerCore.Leading;
 using Orchestrator.ServerCore.Peering;
@@ -12,14 +14,17 @@ namespace Orchestrator.ServerCore.Security;
 static class ClusterIdentity
 {
     /// <param name="EncryptedKey">The cluster key, under the backup's key.</param>
-    sealed record Attachment(byte[] EncryptedKey, DateTimeOffset Taken);
+    internal sealed record Attachment(byte[] EncryptedKey, DateTimeOffset Taken) : IJsonRecord<Attachment>
+    {
+        static JsonTypeInfo<Attachment> IJsonRecord<Attachment>.Json => ServerJson.Default.Attachment;
+    }
 
     public static byte[]? KeyIn(CredentialFiles files) =>
         files.ReadSecret(ClusterAuthority.KeyFile) is { } text ? Convert.FromBase64String(text) : null;
 
     public static string? Attach(CredentialFiles files, EncryptionKey? backupKey, DateTimeOffset now) =>
         backupKey is not null && KeyIn(files) is { } key
-            ? JsonSerializer.Serialize(new Attachment(backupKey.Encrypt(key), now))
+            ? JsonSerializer.Serialize(new Attachment(backupKey.Encrypt(key), now), ServerJson.Default.Attachment)
             : null;
 
     public static DateTimeOffset? TimeOf(ClusterState backup) =>

@@ -93,9 +93,9 @@ sealed partial record MemberRecord(
     /// <summary>Whether a machine may be called so: as Kubernetes' nodes.</summary>
     public static bool IsName(string name) => NameText().IsMatch(name);
 
-    Record ToRecord() => new() { Metadata = new ObjectMeta { Name = Prefix + Name, Uid = Prefix + Name }, Data = JsonSerializer.Serialize(this) };
+    Record ToRecord() => new() { Metadata = new ObjectMeta { Name = Prefix + Name, Uid = Prefix + Name }, Data = JsonSerializer.Serialize(this, ServerJson.Default.MemberRecord) };
 
-    static MemberRecord Parse(Record stored) => JsonSerializer.Deserialize<MemberRecord>(stored.Data)!; // only ToRecord writes them
+    static MemberRecord Parse(Record stored) => JsonSerializer.Deserialize(stored.Data, ServerJson.Default.MemberRecord)!; // only ToRecord writes them
 
     // RFC 1123, 2.1, in lower case and with room for the prefix.
     [GeneratedRegex(@"\A[a-z0-9]([-a-z0-9.]{0,62}[a-z0-9])?\z")]

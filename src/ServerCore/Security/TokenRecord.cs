@@ -28,7 +28,7 @@ sealed record TokenRecord(string Id, Purpose Role, string SecretHash, string Roo
     public bool Fits(string secret) =>
         CryptographicOperations.FixedTimeEquals(Encoding.ASCII.GetBytes(SecretHash), Encoding.ASCII.GetBytes(JoinToken.HashOf(secret)));
 
-    public Record ToRecord() => new() { Metadata = new ObjectMeta { Name = Prefix + Id, Uid = Prefix + Id }, Data = JsonSerializer.Serialize(this) };
+    public Record ToRecord() => new() { Metadata = new ObjectMeta { Name = Prefix + Id, Uid = Prefix + Id }, Data = JsonSerializer.Serialize(this, ServerJson.Default.TokenRecord) };
 
-    static TokenRecord Parse(Record stored) => JsonSerializer.Deserialize<TokenRecord>(stored.Data)!; // only ToRecord writes them
+    static TokenRecord Parse(Record stored) => JsonSerializer.Deserialize(stored.Data, ServerJson.Default.TokenRecord)!; // only ToRecord writes them
 }

@@ -38,7 +38,9 @@ sealed record UserRecord(
 
     public static UserRecord? Find(ClusterState state, string name) =>
         state.Find(KeyOf(name)) is Record stored
-            ? Parsed.GetValue(stored, static each => JsonSerializer.Deserialize<UserRecord>(each.Data)!) // only Put writes them
+            ? Parsed.GetValue(stored, static each =>
+                JsonSerializer.Deserialize(each.Data, ServerJson.Default.UserRecord)!
+            ) // only Put writes them
         : name == Admin ? new(Admin, 0, [])
         : null;
 
@@ -107,7 +109,7 @@ sealed record UserRecord(
         var record = new Record
         {
             Metadata = new() { Name = key.Name, Uid = key.Name },
-            Data = JsonSerializer.Serialize(this),
+            Data = JsonSerializer.Serialize(this, ServerJson.Default.UserRecord),
         };
         return state.Find(key) is { } stored
             ? new Update(record with { Metadata = stored.Metadata })

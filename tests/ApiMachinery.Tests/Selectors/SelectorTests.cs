@@ -86,6 +86,20 @@ public sealed class SelectorTests(ReferenceServer server)
         await CompareFieldsAsync(events, "source=a", "source=", "involvedObject.namespace=selectors");
     }
 
+    [Theory]
+    [InlineData("involvedObject.name=web,involvedObject.kind=Pod", true)]
+    [InlineData("involvedObject.name=db", false)]
+    [InlineData("involvedObject.uid=,reason!=Pulled", true)]
+    [InlineData("source=kubelet", true)]
+    public void An_event_is_selected_without_being_converted(string text, bool isSelected)
+    {
+        var stored = Model.ModelJson.DecodeResource(
+            """{"apiVersion":"v1","kind":"Event","involvedObject":{"kind":"Pod","name":"web"},"reportingComponent":"kubelet"}"""u8
+        );
+        var selector = FieldSelector.Parse(text, Kind("Event"));
+        Assert.Equal(isSelected, selector.Matches(stored, _ => throw new InvalidOperationException("converted")));
+    }
+
     [Fact]
     public void Only_an_equality_requires_a_value()
     {

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Orchestrator.ApiServer.Expressions;
 using Orchestrator.Testing;
+using Orchestrator.Testing.Kubernetes;
 
 namespace Orchestrator.ApiServer.Tests.Hooks;
 

@@ -87,7 +87,10 @@ public sealed class BackupFormatTests
 
         recorded.AssertRecord("cluster-restore", Recovery.Of(recorded.State));
         recorded.AssertRecords("cluster-restore-volume ", recorded.State.ReadAll<PendingVolume>(PendingVolume.Prefix));
-        var pod = recorded.State.Read<byte[]>(Recovery.RecordOf(recorded.Find<Pod>("device")));
+        var pod = recorded.State.Read(
+            Recovery.RecordOf(recorded.Find<Pod>("device")),
+            Volumes.BackupJson.Default.ByteArray
+        );
         Assert.NotNull(pod);
         recorded.AssertWhole(
             Encoding.UTF8.GetString(pod),

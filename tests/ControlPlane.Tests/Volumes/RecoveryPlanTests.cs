@@ -181,7 +181,7 @@ public sealed class RecoveryPlanTests
         RecoveryPlan plan = new(_state, _now, new Ids((int)_state.Revision));
         var next = plan.Decide(Recovery.Of(_state)!);
         plan.Transactions.ForEach(Write);
-        Write([_state.Put(Recovery.Name, next)]);
+        Write([_state.Put(Recovery.Name, next!)]);
         return next;
     }
 

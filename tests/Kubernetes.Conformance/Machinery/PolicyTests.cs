@@ -48,4 +48,32 @@ public sealed class PolicyTests : ConformanceTest
         await CreateWorkloadAsync(Kind.Deployment, 3, $"template.spec.{Unschedulable}");
         await CreateWorkloadAsync(Kind.ReplicaSet, 0);
     }
+
+    /// <summary>The server is native here, unlike in the tests of CEL itself. The first rule that fails is reported.</summary>
+    [ApiTest]
+    public async Task A_policy_evaluates_every_library()
+    {
+        var spec = Yaml(
+                "matchConstraints.resourceRules: [{operations: [CREATE], apiGroups: [''], apiVersions: [v1], resources: [secrets]}]"
+            )
+            .With("matchConstraints.namespaceSelector.matchLabels.test: $0", Namespace);
+        spec["validations"] = new JsonArray([
+            .. CelCases.True.Select(each => new JsonObject { ["expression"] = each }),
+            new JsonObject { ["expression"] = "false", ["message"] = "all others hold" },
+        ]);
+        await CreateAsync(Kind.Policy, Namespace, "spec: $0", spec);
+        await CreateAsync(
+            Kind.PolicyBinding,
+            Namespace,
+            "spec: {policyName: $0, validationActions: [Deny]}",
+            Namespace
+        );
+        var secret = Manifest(Kind.Secret, "any").ToJsonString();
+        await RetryAsync(async () =>
+            (await Api.SendAsync("POST", $"{Kind.Secret.PathIn(Namespace)}?dryRun=All", secret)).Rejected(
+                422,
+                "all others hold"
+            )
+        );
+    }
 }

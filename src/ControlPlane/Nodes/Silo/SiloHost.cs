@@ -176,6 +176,7 @@ sealed partial class SiloHost(SiloEndpoint endpoint, Gate gate, ClusterStore sto
                 endpoints.GatewayPort = 0; // grains are called from inside the silo only
                 endpoints.SiloListeningEndpoint = new(endpoint.BindAddress ?? endpoint.Address.Address, endpoint.Address.Port);
             }));
+        CodecServices.AddTo(builder.Services);
         builder.Services.AddSingleton<ILocalSiloDetails>(new SiloIdentity(options.ServerName, endpoint.Address, store.Current));
         return builder.Build();
     }

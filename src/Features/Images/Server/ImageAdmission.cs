@@ -38,7 +38,9 @@ sealed class ImageAdmission : IAdmissionPlugin
         if (!ImageOwnership.IsEnforced(state))
             return write;
         RegistryIndex index = new(state);
-        var added = ImageOwnership.UsedBy(resource, index).Except(ImageOwnership.UsedBy(live, index)).ToList();
+        var added = ImageOwnership.UsedBy(resource, index).ToList();
+        if (added.Count > 0)
+            added.RemoveAll(ImageOwnership.UsedBy(live, index).ToHashSet().Contains);
         if (added.Count == 0 || HomeOf(draft, resource.Namespace) is not { } home)
             return write;
         foreach (var grant in ImageOwnership.Missing(index, home, added).Distinct())

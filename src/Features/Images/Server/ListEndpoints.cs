@@ -1,5 +1,6 @@
-using System.Text.Json;
+using System.Text;
 using System.Text.Json.Nodes;
+using Orchestrator.ApiMachinery.Schemas;
 using Orchestrator.Oci;
 
 namespace Orchestrator.Registry;
@@ -15,7 +16,7 @@ sealed class ListEndpoints(RegistryLog log, BlobReplicas replicas)
         var index = await log.ReadAsync(request.Token);
         var visible = index.Manifests().Where(RegistryAccess.Listable(index.State, request.Caller).Shows);
         var repositories = Page(request, visible.Select(manifest => manifest.Repository).Distinct());
-        await request.WriteAsync("application/json", JsonSerializer.SerializeToUtf8Bytes(new { repositories }));
+        await WriteAsync(request, "application/json", new() { ["repositories"] = repositories.ToJsonStrings() });
     }
 
     public async Task TagsAsync(RegistryRequest request)
@@ -25,7 +26,7 @@ sealed class ListEndpoints(RegistryLog log, BlobReplicas replicas)
         if (!index.Manifests(name).Any(visible.Shows) && !index.Blobs(name).Any(visible.Shows))
             throw new RegistryException(404, "NAME_UNKNOWN", $"the cluster's registry has no repository {name}");
         var tags = Page(request, index.Tags(name).Where(visible.Shows).Select(tag => tag.Tag));
-        await request.WriteAsync("application/json", JsonSerializer.SerializeToUtf8Bytes(new { name, tags }));
+        await WriteAsync(request, "application/json", new() { ["name"] = name, ["tags"] = tags.ToJsonStrings() });
     }
 
     public async Task ReferrersAsync(RegistryRequest request)
@@ -53,20 +54,23 @@ sealed class ListEndpoints(RegistryLog log, BlobReplicas replicas)
                 break;
             }
 
-            descriptors.Add(descriptor);
+            descriptors.Add((JsonNode)descriptor);
             last = $"{referrer.Digest}";
         }
 
         if (type is not null)
             request.Response.Headers["OCI-Filters-Applied"] = "artifactType";
-        var list = new
+        JsonObject list = new()
         {
-            schemaVersion = 2,
-            mediaType = MediaTypes.OciIndex,
-            manifests = descriptors,
+            ["schemaVersion"] = 2,
+            ["mediaType"] = MediaTypes.OciIndex,
+            ["manifests"] = descriptors,
         };
-        await request.WriteAsync(MediaTypes.OciIndex, JsonSerializer.SerializeToUtf8Bytes(list));
+        await WriteAsync(request, MediaTypes.OciIndex, list);
     }
+
+    static Task WriteAsync(RegistryRequest request, string mediaType, JsonObject body) =>
+        request.WriteAsync(mediaType, Encoding.UTF8.GetBytes(body.ToJsonString()));
 
     static JsonObject DescriptorOf(ManifestEntry referrer, ManifestOutline outline)
     {
@@ -79,7 +83,9 @@ sealed class ListEndpoints(RegistryLog log, BlobReplicas replicas)
         if (outline.ArtifactType is { Length: > 0 })
             descriptor["artifactType"] = outline.ArtifactType;
         if (outline.Annotations.Count > 0)
-            descriptor["annotations"] = JsonSerializer.SerializeToNode(outline.Annotations);
+            descriptor["annotations"] = new JsonObject(
+                outline.Annotations.Select(each => KeyValuePair.Create(each.Key, (JsonNode?)each.Value))
+            );
         return descriptor;
     }
 

@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
@@ -220,10 +221,8 @@ sealed partial class RegistryApi(
             response.Headers.WWWAuthenticate = "Basic realm=\"orchestrator\"";
         if (failure.RetryAfterSeconds is { } seconds)
             response.Headers.RetryAfter = $"{seconds}";
-        var body = JsonSerializer.SerializeToUtf8Bytes(
-            new { errors = new[] { new { code = failure.Reason, message = failure.Message } } },
-            Readable
-        );
+        JsonObject error = new() { ["code"] = failure.Reason, ["message"] = failure.Message };
+        var body = Encoding.UTF8.GetBytes(new JsonObject { ["errors"] = new JsonArray(error) }.ToJsonString(Readable));
         response.ContentType = "application/json";
         response.ContentLength = body.Length;
         if (!HttpMethods.IsHead(http.Request.Method))

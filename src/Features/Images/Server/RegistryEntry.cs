@@ -13,23 +13,19 @@ abstract record RegistryEntry(string Repository)
     /// <summary>Of all the registry's records.</summary>
     public const string Prefix = "registry-";
 
-    static readonly JsonSerializerOptions Json = new()
-    {
-        Converters = { new DigestConverter() },
-        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
-    };
-
     static readonly ConditionalWeakTable<Record, RegistryEntry> Parsed = [];
 
     public abstract ResourceKey Key();
 
-    public string ToJson() => JsonSerializer.Serialize(this, GetType(), Json);
+    public string ToJson() => JsonSerializer.Serialize(this, GetType(), EntryJson.Default);
 
     /// <summary>Null for any other object.</summary>
     public static RegistryEntry? From(Resource? resource) =>
         resource is Record record && TypeOf(record.Name) is { } type
             // Only ToJson writes them.
-            ? Parsed.GetValue(record, each => (RegistryEntry)JsonSerializer.Deserialize(each.Data, type, Json)!)
+            ? Parsed.GetValue(record, each =>
+                (RegistryEntry)JsonSerializer.Deserialize(each.Data, type, EntryJson.Default)!
+            )
             : null;
 
     /// <summary>A space sorts before all characters of a name, so records are ordered by repository.</summary>
@@ -43,7 +39,7 @@ abstract record RegistryEntry(string Repository)
         : name.StartsWith(OwnersEntry.Kind, StringComparison.Ordinal) ? typeof(OwnersEntry)
         : null;
 
-    sealed class DigestConverter : JsonConverter<ContentDigest>
+    internal sealed class DigestConverter : JsonConverter<ContentDigest>
     {
         public override ContentDigest Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options) =>
             ContentDigest.Parse(reader.GetString());
@@ -77,10 +73,18 @@ sealed record ManifestEntry(string Repository, ContentDigest Digest, long Size, 
 {
     public const string Kind = ImagePlatforms.ManifestPrefix;
 
-    public IReadOnlyList<ContentDigest> Blobs { get; init; } = [];
+    public IReadOnlyList<ContentDigest> Blobs
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>The entries of an index.</summary>
-    public IReadOnlyList<ContentDigest> Manifests { get; init; } = [];
+    public IReadOnlyList<ContentDigest> Manifests
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>0 for a manifest; for an index, one more than its deepest entry.</summary>
     public int Depth { get; init; }
@@ -112,8 +116,11 @@ sealed record TagEntry(string Repository, string Tag, ContentDigest? Digest, Dat
     /// <summary>
     /// The earlier manifests of this tag, by the <see cref="WorkloadRevision.Id"/> that was rolled out with each.
     /// </summary>
-    public IReadOnlyDictionary<string, ContentDigest> Revisions { get; init; } =
-        new Dictionary<string, ContentDigest>();
+    public IReadOnlyDictionary<string, ContentDigest> Revisions
+    {
+        get;
+        init => field = value ?? new Dictionary<string, ContentDigest>();
+    } = new Dictionary<string, ContentDigest>();
 
     /// <summary>The store's revision at its last push. Null if an earlier release wrote it.</summary>
     public long? PushRevision { get; init; }
@@ -134,3 +141,13 @@ sealed record OwnersEntry(string Repository, IReadOnlyList<string> Owners) : Reg
 
     public override ResourceKey Key() => KeyOf(Kind, Repository, "uids");
 }
+
+[JsonSourceGenerationOptions(
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+    Converters = [typeof(RegistryEntry.DigestConverter)]
+)]
+[JsonSerializable(typeof(BlobEntry))]
+[JsonSerializable(typeof(ManifestEntry))]
+[JsonSerializable(typeof(TagEntry))]
+[JsonSerializable(typeof(OwnersEntry))]
+sealed partial class EntryJson : JsonSerializerContext;

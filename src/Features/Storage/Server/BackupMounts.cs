@@ -32,11 +32,11 @@ static class BackupMounts
         if (mountPoint.Length == 0 || mounts.GetValueOrDefault(UidOf(state, node)) == mountPoint)
             return [];
         mounts[UidOf(state, node)] = mountPoint;
-        return [state.Put(NameOf(repository), mounts)];
+        return [state.Put(NameOf(repository), mounts, BackupJson.Default.DictionaryStringString)];
     }
 
     static Dictionary<string, string> Of(ClusterState state, BackupRepository repository) =>
-        state.Read<Dictionary<string, string>>(NameOf(repository)) ?? [];
+        state.Read(NameOf(repository), BackupJson.Default.DictionaryStringString) ?? [];
 
     static string NameOf(BackupRepository repository) => $"backup-mounts {repository.Root}";
 

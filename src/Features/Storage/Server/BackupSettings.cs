@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json.Serialization.Metadata;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
@@ -16,9 +17,12 @@ sealed record BackupSettings(
     byte[] SealedTarget,
     string Repository,
     string Schedule,
-    IReadOnlyDictionary<string, int> Keep
-)
+    IReadOnlyDictionary<string, int> Keep,
+    int MaxPauseSeconds = VolumeBackupSpec.DefaultMaxPauseSeconds
+) : IJsonRecord<BackupSettings>
 {
+    static JsonTypeInfo<BackupSettings> IJsonRecord<BackupSettings>.Json => BackupJson.Default.BackupSettings;
+
     public const string Name = "cluster-backup";
 
     /// <summary>The location under which a namespace lists and restores its own volumes of these backups.</summary>
@@ -29,7 +33,7 @@ sealed record BackupSettings(
 
     public int VerifyDays { get; init; }
 
-    public int MaxPauseSeconds { get; init; } = VolumeBackupSpec.DefaultMaxPauseSeconds;
+    public int MaxPauseSeconds { get; init; } = MaxPauseSeconds;
 
     public bool Suspended { get; init; }
 
@@ -37,13 +41,21 @@ sealed record BackupSettings(
     public bool ResumesOnActivation { get; init; }
 
     /// <summary>Bind mounts at or below these are left out.</summary>
-    public IReadOnlyList<string> ExcludedPaths { get; init; } = [];
+    public IReadOnlyList<string> ExcludedPaths
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>When it was scheduled or restored.</summary>
     public DateTimeOffset Since { get; init; }
 
     /// <summary>Random, and new after a restore.</summary>
-    public string Id { get; init; } = NewId();
+    public string Id
+    {
+        get;
+        init => field = value ?? NewId();
+    } = NewId();
 
     /// <summary>The revisions of the last requests for a backup, and for a verified one.</summary>
     public long Requested { get; init; }

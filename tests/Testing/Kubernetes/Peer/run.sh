@@ -3,6 +3,7 @@
 # and the control plane. Start it as process 1 of new mount and PID namespaces, in a network namespace of its own.
 #   NODES            the addresses of all machines, which differ in their last number
 #   SERVER_DIR       the first machine's DIR, where it writes the kubeconfig
+#   THREE_SERVERS    optional: if set, every machine has an etcd member and a kube-apiserver
 #   COREDNS          optional: that program, to serve cluster.local
 #   ETCD             optional: that program, in place of conda-forge's
 #   APISERVER_FLAGS  optional: more flags for kube-apiserver
@@ -43,7 +44,7 @@ write_credentials() {
   local token
   token=$(openssl rand -hex 16)
   openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 1 -subj /CN=peer \
-    -addext "subjectAltName=IP:$address" -keyout tls.key -out tls.crt 2>/dev/null
+    -addext "subjectAltName=IP:${NODES// /,IP:}" -keyout tls.key -out tls.crt 2>/dev/null
   echo "$token,admin,admin,system:masters" >tokens.csv
   cat >kubeconfig <<END
 apiVersion: v1
@@ -119,8 +120,17 @@ musl-gcc -static -Os -o pause/pause "$here/pause.c"
 
 if [ "$address" = "$server" ]; then
   write_credentials
+elif [ -n "${THREE_SERVERS:-}" ]; then
+  await test -s "$kubeconfig"
+  cp "$SERVER_DIR"/{tls.crt,tls.key,tokens.csv} .
+fi
+if [[ $address = "$server" || -n ${THREE_SERVERS:-} ]]; then
   read -ra flags <<<"${APISERVER_FLAGS:-}"
-  launch "${ETCD:-etcd}" --data-dir etcd
+  members=() cluster=""
+  for other in $NODES; do cluster+=",$other=http://$other:2380"; done
+  [ -z "${THREE_SERVERS:-}" ] || members=(--name "$address" --initial-cluster "${cluster:1}"
+    --listen-peer-urls "http://$address:2380" --initial-advertise-peer-urls "http://$address:2380")
+  launch "${ETCD:-etcd}" --data-dir etcd "${members[@]}"
   supervise kube-apiserver --etcd-servers http://127.0.0.1:2379 --advertise-address "$address" \
     --service-cluster-ip-range 10.96.0.0/16 --tls-cert-file tls.crt --tls-private-key-file tls.key \
     --token-auth-file tokens.csv --authorization-mode RBAC --kubelet-preferred-address-types InternalIP \

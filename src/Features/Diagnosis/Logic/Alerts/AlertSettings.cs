@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization.Metadata;
 using Orchestrator.Model.Meta;
 
 namespace Orchestrator.Diagnosis.Alerts;
@@ -16,14 +17,20 @@ public sealed record AlertSettings(IReadOnlyList<Receiver> Receivers, IReadOnlyL
 /// <summary>Where alerts go. Its URL is in a Secret. Stored as JSON.</summary>
 /// <param name="Id">Changes with the URL or the format, so that the new destination gets what is firing.</param>
 /// <param name="UrlDigest">Whoever may edit the Secret must not be able to redirect the servers' requests.</param>
-public sealed record Receiver(string Name, string Id, string Format, string UrlDigest)
+public sealed record Receiver(string Name, string Id, string Format, string UrlDigest) : IJsonRecord<Receiver>
 {
+    static JsonTypeInfo<Receiver> IJsonRecord<Receiver>.Json => AlertJson.Default.Receiver;
+
     public const string Kind = "Receiver";
 
     public bool SendsLogs { get; init; }
 
     /// <summary>Tells clusters apart that share a destination.</summary>
-    public string Cluster { get; init; } = "";
+    public string Cluster
+    {
+        get;
+        init => field = value ?? "";
+    } = "";
 
     /// <summary>Why deliveries keep failing; null while they work.</summary>
     public string? Failure { get; init; }
@@ -46,8 +53,10 @@ public sealed record Silence(
     DateTimeOffset EndsAt,
     string Author,
     string Comment
-)
+) : IJsonRecord<Silence>
 {
+    static JsonTypeInfo<Silence> IJsonRecord<Silence>.Json => AlertJson.Default.Silence;
+
     public bool Matches(AlertKey key) =>
         Matches(AlertName, key.Name)
         && Matches(Subject.Kind, key.Subject.Kind)

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization.Metadata;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.State;
 using Orchestrator.Reconcile.Volumes.Backups;
@@ -7,8 +8,10 @@ namespace Orchestrator.Volumes.Backups;
 
 /// <summary>What the leader has done of a schedule. Pure.</summary>
 /// <param name="Repository">The progress of another target does not count.</param>
-sealed record BackupProgress(string Repository)
+sealed record BackupProgress(string Repository) : IJsonRecord<BackupProgress>
 {
+    static JsonTypeInfo<BackupProgress> IJsonRecord<BackupProgress>.Json => BackupJson.Default.BackupProgress;
+
     public const string Name = "cluster-backup-progress";
 
     static readonly TimeSpan RetryDelay = TimeSpan.FromHours(1);
@@ -39,13 +42,21 @@ sealed record BackupProgress(string Repository)
     public string? VerifiedSnapshot { get; init; }
 
     /// <summary>Of the last run.</summary>
-    public IReadOnlyList<string> Failures { get; init; } = [];
+    public IReadOnlyList<string> Failures
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Stays until a trial restore passes.</summary>
     public string? VerifyFailure { get; init; }
 
     /// <summary>The options that a restored server needs to have the same pod network.</summary>
-    public string ServerOptions { get; init; } = "";
+    public string ServerOptions
+    {
+        get;
+        init => field = value ?? "";
+    } = "";
 
     public static BackupProgress Of(ClusterState state, BackupSettings settings) =>
         state.Read<BackupProgress>(Name) is { } progress && progress.Repository == settings.Repository

@@ -17,9 +17,9 @@ sealed record BindMount(string Namespace, string Node, string Path)
         HostnameLabel = "kubernetes.io/hostname";
 
     /// <summary>The part of the ConfigMap of <c>orch compose up</c> that says where a project's directory is.</summary>
-    sealed record ProjectState(ProjectHome? Home);
+    internal sealed record ProjectState(ProjectHome? Home);
 
-    sealed record ProjectHome(string? Node, string? Directory);
+    internal sealed record ProjectHome(string? Node, string? Directory);
 
     /// <summary>Those that cluster backups save. One inside another is saved with that.</summary>
     public static List<BindMount> Covered(ClusterState state)
@@ -98,7 +98,9 @@ sealed record BindMount(string Namespace, string Node, string Path)
     {
         try
         {
-            return JsonSerializer.Deserialize<ProjectState>(map.Data.GetValueOrDefault(StateKey) ?? "{}")?.Home;
+            return JsonSerializer
+                .Deserialize(map.Data.GetValueOrDefault(StateKey) ?? "{}", BackupJson.Default.ProjectState)
+                ?.Home;
         }
         catch (JsonException)
         {

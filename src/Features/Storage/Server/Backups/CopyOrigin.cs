@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization.Metadata;
+using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
 using Orchestrator.Model.Services;
 using Orchestrator.Model.State;
@@ -10,8 +12,10 @@ namespace Orchestrator.Volumes.Backups;
 
 /// <summary>The record of a <see cref="ClusterCopy"/>, and the writes that begin and end one. Pure.</summary>
 /// <param name="Servers">Those of the original: their names and Raft endpoints.</param>
-sealed record CopyOrigin(IReadOnlyDictionary<string, string> Servers)
+sealed record CopyOrigin(IReadOnlyDictionary<string, string> Servers) : IJsonRecord<CopyOrigin>
 {
+    static JsonTypeInfo<CopyOrigin> IJsonRecord<CopyOrigin>.Json => BackupJson.Default.CopyOrigin;
+
     /// <summary>In the series of the backups that a copy writes once it is activated.</summary>
     public const string SeriesMark = "copy-";
 

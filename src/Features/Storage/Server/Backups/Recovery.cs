@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization.Metadata;
 using Orchestrator.Model;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
@@ -10,8 +11,10 @@ namespace Orchestrator.Volumes.Backups;
 
 /// <summary>A restored cluster's record that volumes and pods have yet to come back. The leader deletes it at the end.</summary>
 /// <param name="WaitSeconds">How long nodes get to return with their volumes, from when the first one is ready.</param>
-sealed record Recovery(int WaitSeconds, int Volumes)
+sealed record Recovery(int WaitSeconds, int Volumes) : IJsonRecord<Recovery>
 {
+    static JsonTypeInfo<Recovery> IJsonRecord<Recovery>.Json => BackupJson.Default.Recovery;
+
     public const string Name = "cluster-restore",
         PodPrefix = Name + "-pod ";
 
@@ -20,7 +23,11 @@ sealed record Recovery(int WaitSeconds, int Volumes)
     /// <summary>Null if only problems are left.</summary>
     public string? Activity { get; init; }
 
-    public IReadOnlyList<string> Problems { get; init; } = [];
+    public IReadOnlyList<string> Problems
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     public static Recovery? Of(ClusterState state) => state.Read<Recovery>(Name);
 
@@ -51,7 +58,7 @@ sealed record Recovery(int WaitSeconds, int Volumes)
                 && pod.Spec.NodeName is not null
                 && !pod.IsTerminal()
                 && !pod.IsBeingDeleted()
-            select state.Put(RecordOf(pod), ModelJson.Encode<Resource>(pod)),
+            select state.Put(RecordOf(pod), ModelJson.Encode<Resource>(pod), BackupJson.Default.ByteArray),
         ];
     }
 
@@ -67,8 +74,10 @@ sealed record PendingVolume(
     string Volume,
     string? Snapshot,
     IReadOnlyList<string> Group
-)
+) : IJsonRecord<PendingVolume>
 {
+    static JsonTypeInfo<PendingVolume> IJsonRecord<PendingVolume>.Json => BackupJson.Default.PendingVolume;
+
     public const string Prefix = Recovery.Name + "-volume ";
 
     /// <summary>The name of its VolumeRestore.</summary>

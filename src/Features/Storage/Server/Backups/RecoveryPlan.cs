@@ -70,7 +70,7 @@ sealed class RecoveryPlan(ClusterState state, DateTimeOffset now, Ids ids, TimeR
             absent.Select(node => (Operation[])[new Expect(node.Key, node.Metadata.Revision()), new Delete(node.Key)])
         );
         var pods = state
-            .ReadAll<byte[]>(Recovery.PodPrefix)
+            .ReadAll(Recovery.PodPrefix, BackupJson.Default.ByteArray)
             .Select(json => (Pod)ModelJson.DecodeResource(json))
             .ToList();
         var free = pods.FindAll(pod => !pending.Exists(each => pod.Claims().Contains(each.ClaimKey())));

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization.Metadata;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
@@ -20,14 +21,20 @@ sealed record SavedMount(
     long Bytes,
     long ApparentBytes,
     DateTimeOffset Taken
-)
+) : IJsonRecord<SavedMount>
 {
+    static JsonTypeInfo<SavedMount> IJsonRecord<SavedMount>.Json => BackupJson.Default.SavedMount;
+
     public const string Prefix = "cluster-backup-mount ";
 
     const string Command = "orch cluster backups restore-mount";
 
     /// <summary>What the node last reported of the path, which node that was, and when.</summary>
-    public string Lineage { get; init; } = "";
+    public string Lineage
+    {
+        get;
+        init => field = value ?? "";
+    } = "";
 
     /// <inheritdoc cref="Lineage"/>
     public string? NodeUid { get; init; }

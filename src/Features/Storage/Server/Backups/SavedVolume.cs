@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization.Metadata;
 using Orchestrator.Contracts;
 using Orchestrator.Model.Meta;
 using Orchestrator.Model.Pods;
@@ -19,8 +20,10 @@ sealed record SavedVolume(
     long Bytes,
     long ApparentBytes,
     DateTimeOffset Taken
-)
+) : IJsonRecord<SavedVolume>
 {
+    static JsonTypeInfo<SavedVolume> IJsonRecord<SavedVolume>.Json => BackupJson.Default.SavedVolume;
+
     public const string Prefix = "cluster-backup-volume ";
 
     /// <summary>Those at this target whose claims still exist.</summary>

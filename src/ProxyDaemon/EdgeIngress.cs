@@ -9,7 +9,7 @@ using Orchestrator.NodeHost.Edge;
 using Orchestrator.NodeHost.Hosting;
 using Serilog;
 
-namespace Orchestrator.Daemon.Edge;
+namespace Orchestrator.ProxyDaemon;
 
 /// <summary>The ingress inside the edge process: its host, its metrics and its graceful shutdown.</summary>
 sealed class EdgeIngress(IHost host, IReadOnlyList<Socket> listeners, CancellationTokenSource draining) : IEdgeIngress

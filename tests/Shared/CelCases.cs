@@ -1,4 +1,4 @@
-namespace Orchestrator.ApiServer.Tests.Hooks;
+namespace Orchestrator.Testing.Kubernetes;
 
 /// <summary>Expressions, one on each line. The real API server gets the same ones.</summary>
 static class CelCases

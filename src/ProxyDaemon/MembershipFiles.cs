@@ -2,7 +2,7 @@ using System.Collections;
 using Orchestrator.Contracts;
 using Orchestrator.Contracts.Security;
 
-namespace Orchestrator.Daemon.Edge;
+namespace Orchestrator.ProxyDaemon;
 
 /// <summary>
 /// The servers and this machine's certificate, as the daemon keeps them on disk. They are checked before each
