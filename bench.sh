@@ -45,12 +45,13 @@ usage: ./bench.sh [NAME]     measures, prints a table and writes artifacts/bench
             (root; ROUNDS=2; ORCH_PROGRAMS=DIR for another build)
   kubernetes [--ours | --peer] [PART ...]
             one machine beside real Kubernetes 1.34, with kubectl, client-go and Helm   (root; ROUNDS=1; ORCH_PROGRAMS=DIR for another build)
-            parts: writes-1, writes-16, clients, custom, idle, rollouts
+            parts: writes-1, writes-16, three-1, three-16, clients, custom, idle, rollouts
   creates   the CPU time and allocations of a pod's create, stage by stage   (root; ORCH_PROGRAMS=DIR for another build)
   kubelet   that Kubernetes node with orun below containerd   (root)
   growth [PART ...]
-            ours alone: an idle agent, three idle servers, delete -f, memory under churn and pressure, 1,000 hollow nodes
-            (root; agent, servers, delete, churn, patches, pressure, nodes)
+            ours alone: an idle agent, three idle servers, delete -f, memory under churn and pressure, 1,000 hollow nodes,
+            everyday commands
+            (root; agent, servers, delete, churn, patches, pressure, nodes, commands)
   pure      scheduler, state machine and manifests, with BenchmarkDotNet
   scheduler placing pods: the rows of scheduler_perf beside its floors, 1,000 to 100,000 nodes, held against an exhaustive oracle
   chaos [PART ...]
@@ -68,7 +69,7 @@ source eng/trixie.sh
 mkdir -p artifacts/bench
 runtime() { need busybox-static crun runc golang-github-containers-common util-linux; need_dotnet; ./build.sh; bench/runtime.sh; }
 races() { need busybox-static; need_dotnet; ./build.sh; bench/runtime-races.sh; }
-store() { need etcd-server iproute2 util-linux; need_dotnet; ./build.sh; bench/store.sh; }
+store() { need etcd-server iproute2 util-linux; need_dotnet; [ -n "${ORCH_PROGRAMS:-}" ] || ./build.sh; bench/store.sh; }
 elections() {
   need etcd-server iproute2 nftables netbase curl busybox-static util-linux; need_dotnet
   [ -n "${ORCH_PROGRAMS:-}" ] || ./build.sh
@@ -120,7 +121,7 @@ long_run() {
   compile build bench/Year -c Release
   exec bench/isolated.sh Year "$1" "$@"
 }
-ingress() { need nginx haproxy wrk nghttp2-client openssl iproute2 util-linux; need_dotnet; need_conda bench-traefik traefik=3; ./build.sh; bench/edge.sh; }
+ingress() { need nginx haproxy wrk nghttp2-client openssl iproute2 util-linux; need_dotnet; need_conda bench-traefik traefik=3; [ -n "${ORCH_PROGRAMS:-}" ] || ./build.sh; bench/edge.sh; }
 images() {
   need buildah podman docker-registry busybox-static iproute2 nftables netbase curl util-linux; need_dotnet; ./build.sh
   dotnet run --project bench/Images -c Release -- "$PWD/artifacts/bench/images.json" "${ROUNDS:-5}"
@@ -161,7 +162,11 @@ whole_system() { # MODE NAME ARGUMENT...
   dotnet run --project bench/Kubernetes -c Release -- "$1" "$PWD/artifacts/bench/$2.json" "${@:3}"
 }
 kubernetes() { build_client_go client-go bench/Kubernetes/client-go/main.go; whole_system compare kubernetes "${ROUNDS:-1}" "$@"; }
-creates() { need linux-perf; whole_system stages creates; }
+creates() { # on the JIT, because a native program samples no allocations
+  need linux-perf gcc libc6-dev musl-tools; need_dotnet
+  build_minimal artifacts/bin-minimal echo
+  ORCH_PROGRAMS=$PWD/artifacts/bin-minimal whole_system stages creates
+}
 kubelet() { unpack_trixie; whole_system orun kubelet; }
 growth() { whole_system growth growth "$@"; }
 pure() { need_dotnet; dotnet run --project bench/Pure -c Release -- "$PWD/artifacts/bench/pure.json"; }

@@ -9,7 +9,7 @@ static partial class EdgeBench
 {
     const int Connections = 64, Seconds = 3, IdleConnections = 10_000, WarmingRounds = 1;
 
-    const double GoalOfNginx = 0.7, GoalOfTraefik = 1;
+    const double GoalOfNginx = 0.7, GoalOfTraefik = 1.2, GoalOfYarp = 0.85;
 
     /// <summary>A count, because h2load restarts its timer at each new connection.</summary>
     const string Handshakes = "-n2000";
@@ -75,6 +75,7 @@ static partial class EdgeBench
         yield return new Result($"{what}: ours/nginx, of requests a second", ours.PerSecond / nginx.PerSecond, "ratio", 1, Least: isGoal ? GoalOfNginx : null);
         yield return new Result($"{what}: ours/haproxy, of requests a second", ours.PerSecond / haproxy.PerSecond, "ratio", 1);
         yield return new Result($"{what}: ours/Traefik, of requests a second", ours.PerSecond / outcomes["Traefik"].PerSecond, "ratio", 1, Least: GoalOfTraefik);
+        yield return new Result($"{what}: ours/bare YARP, of requests a second", ours.PerSecond / outcomes["YARP"].PerSecond, "ratio", 1, Least: GoalOfYarp);
         yield return new Result($"{what}: p99, ours/nginx", ours.High / nginx.High, "ratio", 1);
     }
 
@@ -101,7 +102,9 @@ static partial class EdgeBench
         var log = Path.GetTempFileName();
         var said = await Running.OutputAsync("h2load", ["-t1", $"-c{Connections}", .. how.Contains(Handshakes) ? how : [$"-D{Seconds}", .. how],
             $"--connect-to=127.0.0.1:{proxy.TlsPort}", $"--log-file={log}", $"https://bench.example{path}"]);
-        if (!Failed().Match(said).Groups[1].Value.Equals("0", StringComparison.Ordinal)) throw new IOException($"not all were answered well: {said}");
+        var failed = Number(Failed().Match(said).Groups[1].Value);
+        if (failed > 0 && proxy.Name == "ours") throw new IOException($"requests failed: {said}");
+        if (failed > 0) Console.WriteLine($"{proxy.Name} failed {failed} requests, which count for its rate");
         double[] times = [.. File.ReadLines(log).Select(line => Number(line.Split('\t')[2]) / 1000).Order()];
         File.Delete(log);
         return new Outcome(Number(Finished().Match(said).Groups[1].Value), times[(int)(times.Length * 0.99)]);

@@ -1,5 +1,11 @@
 using Orchestrator.Bench;
 
+if (args is [BareYarp.Command, var files, var backend])
+{
+    await BareYarp.RunAsync(files, backend);
+    return;
+}
+
 if (args is not [var bin, var output, var rounds, var parts and ("all" or "tls")]) throw new ArgumentException("usage: edge BIN-DIRECTORY OUTPUT ROUNDS all|tls");
 var directory = Directory.CreateTempSubdirectory("bench-edge-").FullName;
 try

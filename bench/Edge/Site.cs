@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Orchestrator.Bench;
 
-/// <summary>One backend, and proxies in front of it: ours in a cluster of one machine, nginx, haproxy and Traefik, each with connections to the backend that are kept.</summary>
+/// <summary>One backend, and proxies in front of it: ours in a cluster of one machine, nginx, haproxy, Traefik and bare YARP, each with connections to the backend that are kept.</summary>
 sealed class Site : IAsyncDisposable
 {
     /// <summary>Hosts that a table of many routes has besides.</summary>
@@ -49,7 +49,9 @@ sealed class Site : IAsyncDisposable
 
     public Proxy Traefik { get; private set; } = null!; // as above
 
-    public IReadOnlyList<Proxy> All => [Ours, Nginx, Haproxy, Traefik];
+    public Proxy Yarp { get; private set; } = null!; // as above
+
+    public IReadOnlyList<Proxy> All => [Ours, Nginx, Haproxy, Traefik, Yarp];
 
     /// <summary>A file of 4 KiB to post.</summary>
     public string Form { get; private init; } = "";
@@ -118,6 +120,7 @@ sealed class Site : IAsyncDisposable
         Haproxy = new Proxy("haproxy", Start("haproxy", "-f", $"{directory}/haproxy.cfg", "-db"), 8082, 8482);
         var traefik = await TraefikConfig.WriteAsync(directory, hosts, $"{BackendHost}:{Backend}", 8083, 8483);
         Traefik = new Proxy("Traefik", Start("traefik", $"--configFile={traefik}"), 8083, 8483);
+        Yarp = new Proxy("YARP", Start("dotnet", "exec", typeof(Site).Assembly.Location, BareYarp.Command, directory, $"{BackendHost}:{Backend}"), BareYarp.Port, BareYarp.TlsPort);
         Ours = new Proxy("ours", Start($"{bin}/orchd", "dev", "--data-dir", $"{directory}/orchd", "--run-dir", $"{directory}/run"), 8080, 8443);
         await ConfigureAsync(bin, directory);
     }

@@ -48,7 +48,7 @@ sealed class ApiLoad(Machine machine, int clients, int count)
     /// <summary>The first writes after the start, with no warm-up.</summary>
     public static async IAsyncEnumerable<Row> WritesAsync(Machine machine, int clients, int count)
     {
-        const double Goal = 1.2;
+        const double Goal = 1.5;
         const string Patch = """{"metadata": {"labels": {"version": "2"}}}""";
         await machine.CreateNamespaceAsync(Namespace);
         var load = new ApiLoad(machine, clients, count);
@@ -76,18 +76,22 @@ sealed class ApiLoad(Machine machine, int clients, int count)
         Func<int, (string Path, string Body)> request
     )
     {
-        var before = await machine.UsageAsync();
+        var (allocated, before) = (await machine.AllocatedAsync(), await machine.UsageAsync());
         var rate = await RateAsync(count, WriteAsync, clients);
         var cpu = (await machine.UsageAsync()).CpuSeconds - before.CpuSeconds;
-        return new($"{name}, {clients} {(clients == 1 ? "client" : "clients")}", rate, "/s")
+        allocated = await machine.AllocatedAsync() - allocated;
+        var servers = machine.Servers.Count > 1 ? ", three servers" : "";
+        return new($"{name}, {clients} {(clients == 1 ? "client" : "clients")}{servers}", rate, "/s")
         {
-            Detail = $"server CPU {cpu * 1000 / count:0.00} ms each",
+            Detail =
+                $"server CPU {cpu * 1000 / count:0.00} ms each"
+                + (machine.IsPeer ? "" : $", {allocated / count:0} KiB allocated"),
         };
 
         Task WriteAsync(int number)
         {
             var (path, body) = request(number);
-            return SendAsync(method, path, body, type);
+            return SendAsync(machine.Servers[number % machine.Servers.Count], method, path, body, type);
         }
     }
 
@@ -103,7 +107,7 @@ sealed class ApiLoad(Machine machine, int clients, int count)
         for (var change = 0; change < WatchedChanges; change++)
         {
             var patch = $$"""{"metadata": {"labels": {"change": "{{change}}"} } }""";
-            await SendAsync("PATCH", $"{collection}/{name}", patch, ApiClient.MergePatch);
+            await SendAsync(Api, "PATCH", $"{collection}/{name}", patch, ApiClient.MergePatch);
         }
 
         await received.WaitAsync(TimeSpan.FromMinutes(3));
@@ -123,9 +127,9 @@ sealed class ApiLoad(Machine machine, int clients, int count)
         }
     }
 
-    async Task SendAsync(string method, string path, string body, string type)
+    static async Task SendAsync(ApiClient server, string method, string path, string body, string type)
     {
-        var response = await Api.SendAsync(method, path, body, type);
+        var response = await server.SendAsync(method, path, body, type);
         if (response.Code >= 300)
             throw new HttpRequestException($"{method} {path}: {response.Code} {response.Text}");
     }

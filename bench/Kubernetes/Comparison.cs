@@ -12,6 +12,8 @@ static class Comparison
     {
         ["writes-1"] = machine => ApiLoad.WritesAsync(machine, clients: 1, count: 1000),
         ["writes-16"] = machine => ApiLoad.WritesAsync(machine, clients: 16, count: 2000),
+        ["three-1"] = machine => ApiLoad.WritesAsync(machine, clients: 1, count: 1000),
+        ["three-16"] = machine => ApiLoad.WritesAsync(machine, clients: 16, count: 2000),
         ["clients"] = machine => new RealClients(machine).MeasureAsync(),
         ["custom"] = CustomResources.MeasureAsync,
         ["idle"] = IdleAsync,
@@ -28,10 +30,11 @@ static class Comparison
             peer = [];
         foreach (var part in parts.SelectMany(part => Enumerable.Repeat(part, rounds)))
         {
+            var servers = part.StartsWith("three", StringComparison.Ordinal) ? 3 : 1;
             if (arguments.Contains(OursOnly) || !arguments.Contains(PeerOnly))
-                await RecordAsync(Machine.StartOursAsync(), part, ours);
+                await RecordAsync(Machine.StartOursAsync(servers), part, ours);
             if (arguments.Contains(PeerOnly) || !arguments.Contains(OursOnly))
-                await RecordAsync(Machine.StartPeerAsync(), part, peer);
+                await RecordAsync(Machine.StartPeerAsync(servers: servers), part, peer);
         }
 
         if (ours.Count == 0 || peer.Count == 0)
@@ -62,7 +65,7 @@ static class Comparison
 
     static async IAsyncEnumerable<Row> IdleAsync(Machine machine)
     {
-        // In the first minutes the JIT is still optimizing the periodic loops.
+        // The collectors take minutes to settle.
         foreach (var (settleSeconds, when) in new[] { (45, "after 45 s"), (165, "after 4 minutes") })
         {
             var idle = await Usage.IdleAsync(machine.Lan.Hosts[0], settleSeconds);

@@ -18,6 +18,7 @@ static class Growth
         ["patches"] = MemoryLoad.PatchesAsync,
         ["pressure"] = MemoryLoad.PressureAsync,
         ["nodes"] = NodesAsync,
+        ["commands"] = EverydayCommands.MeasureAsync,
     };
 
     public static async Task<IReadOnlyList<Result>> RunAsync(IReadOnlyList<string> parts)
@@ -45,10 +46,14 @@ static class Growth
     /// <summary>The advised cluster: three servers, each with an agent and an ingress, and default options.</summary>
     static async Task<Result[]> IdleServersAsync()
     {
+        var minute = Task.Delay(TimeSpan.FromMinutes(1));
         await using var cluster = await TestCluster.StartAsync();
-        var idle = await Task.WhenAll(cluster.Hosts.Select(host => Usage.IdleAsync(host, settleSeconds: 240)));
+        await minute;
+        var started = await Task.WhenAll(cluster.Hosts.Select(Usage.OfAsync));
+        var idle = await Task.WhenAll(cluster.Hosts.Select(host => Usage.IdleAsync(host, settleSeconds: 180)));
         return
         [
+            new("three servers, mean CPU time of the first minute", started.Average(each => each.CpuSeconds), "s"),
             new("three idle servers, least RSS", idle.Min(each => each.Rss), "MiB"),
             new("three idle servers, most RSS", idle.Max(each => each.Rss), "MiB", Goal: 330),
             new("three idle servers, most PSS", idle.Max(each => each.Pss), "MiB"),

@@ -41,6 +41,9 @@ sealed class HollowCluster(Machine machine, Joined joined) : IAsyncDisposable
     public Task<ShellResult> OrchAsync(params IReadOnlyList<string> arguments) =>
         Shell.RunAsync(joined.OrchCommand(machine.Lan.Hosts, arguments));
 
+    public Task<ShellResult> TryOrchAsync(IReadOnlyList<string> arguments) =>
+        Shell.TryAsync(joined.OrchCommand(machine.Lan.Hosts, arguments));
+
     public async ValueTask DisposeAsync()
     {
         var failed = _nodes.Where(node => node.IsFaulted).ToList();

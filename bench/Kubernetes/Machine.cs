@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json.Nodes;
@@ -8,42 +9,52 @@ using Orchestrator.Testing.Kubernetes;
 
 namespace Orchestrator.Bench;
 
-/// <summary>A cluster of one machine, ours or Kubernetes, with the demo's image. Clients know only its kubeconfig.</summary>
-sealed class Machine(Lan lan, string kubeconfig, ApiClient api, IAsyncDisposable owner) : IAsyncDisposable
+/// <summary>A cluster of one machine or of three servers, ours or Kubernetes, with the demo's image. Clients know only its kubeconfig.</summary>
+/// <param name="servers">A client of each.</param>
+sealed class Machine(Lan lan, string kubeconfig, ApiClient[] servers, IAsyncDisposable owner) : IAsyncDisposable
 {
     public Lan Lan => lan;
 
-    public ApiClient Api => api;
+    public ApiClient Api => servers[0];
+
+    public IReadOnlyList<ApiClient> Servers => servers;
 
     public bool IsPeer => owner is PeerCluster;
 
     /// <summary>One that eng/trixie.sh provides.</summary>
     public static string DebianProgram(string name) => RepoRoot.Below("artifacts", "trixie", "usr", "bin", name);
 
-    public static async Task<Machine> StartOursAsync()
+    public static async Task<Machine> StartOursAsync(int servers = 1)
     {
-        var cluster = await TestCluster.StartAsync(hosts: 1);
-        return await ConnectAsync(cluster.Lan, cluster, () => cluster.KubeconfigAsync());
+        var cluster = await TestCluster.StartAsync(hosts: servers);
+        return await ConnectAsync(cluster.Lan, cluster, () => cluster.KubeconfigAsync(), servers);
     }
 
     /// <param name="runtime">The OCI runtime below containerd.</param>
-    public static async Task<Machine> StartPeerAsync(string runtime = "runc")
+    public static async Task<Machine> StartPeerAsync(string runtime = "runc", int servers = 1)
     {
         var peer = await PeerCluster.StartAsync(
-            nodes: 1,
+            nodes: servers,
             runtime,
             [await TestImage.Hello.ArchiveAsync()],
-            $"ETCD={DebianProgram("etcd")}"
+            $"ETCD={DebianProgram("etcd")}",
+            $"THREE_SERVERS={(servers > 1 ? "yes" : "")}"
         );
-        return await ConnectAsync(peer.Lan, peer, peer.KubeconfigAsync);
+        return await ConnectAsync(peer.Lan, peer, peer.KubeconfigAsync, servers);
     }
 
-    public static async Task<Machine> ConnectAsync(Lan lan, IAsyncDisposable owner, Func<Task<string>> kubeconfig)
+    public static async Task<Machine> ConnectAsync(
+        Lan lan,
+        IAsyncDisposable owner,
+        Func<Task<string>> kubeconfig,
+        int servers = 1
+    )
     {
         try
         {
             var path = await kubeconfig();
-            return new Machine(lan, path, new ApiClient(await ClientAsync(lan, path)), owner);
+            var clients = await Task.WhenAll(lan.Hosts.Take(servers).Select(host => ClientAsync(lan, path, host)));
+            return new Machine(lan, path, [.. clients.Select(each => new ApiClient(each))], owner);
         }
         catch
         {
@@ -67,6 +78,14 @@ sealed class Machine(Lan lan, string kubeconfig, ApiClient api, IAsyncDisposable
         ]);
 
     public Task<Usage> UsageAsync() => Usage.OfAsync(lan.Hosts[0]);
+
+    /// <summary>By our first server since its start, in KiB; 0 for Kubernetes.</summary>
+    public async Task<double> AllocatedAsync() =>
+        IsPeer
+            ? 0
+            : (await lan.Hosts[0].CurlAsync("-f", "http://127.0.0.1:6443/metrics"))
+                .Lines.Where(line => line.StartsWith("dotnet_gc_heap_total_allocated", StringComparison.Ordinal))
+                .Sum(line => double.Parse(line.Split("} ")[^1].Split(' ')[0], CultureInfo.InvariantCulture) / 1024);
 
     public async Task<Row> TimeAsync(string name, Func<Task> action)
     {
@@ -108,7 +127,7 @@ sealed class Machine(Lan lan, string kubeconfig, ApiClient api, IAsyncDisposable
         {
             try
             {
-                return (await api.SendAsync("GET", path)).Code == 200;
+                return (await Api.SendAsync("GET", path)).Code == 200;
             }
             catch (HttpRequestException)
             {
@@ -120,9 +139,9 @@ sealed class Machine(Lan lan, string kubeconfig, ApiClient api, IAsyncDisposable
     /// <summary>Creates a namespace, and waits for the service account that Kubernetes demands of its pods.</summary>
     public async Task CreateNamespaceAsync(string name)
     {
-        await api.CreateNamespaceAsync(name);
+        await Api.CreateNamespaceAsync(name);
         await Eventually.HoldsAsync(
-            async () => (await api.SendAsync("GET", $"/api/v1/namespaces/{name}/serviceaccounts/default")).Code == 200,
+            async () => (await Api.SendAsync("GET", $"/api/v1/namespaces/{name}/serviceaccounts/default")).Code == 200,
             $"the service account of {name}"
         );
     }
@@ -132,7 +151,7 @@ sealed class Machine(Lan lan, string kubeconfig, ApiClient api, IAsyncDisposable
     {
         for (var waited = Stopwatch.StartNew(); waited.Elapsed < TimeSpan.FromMinutes(5); await Task.Delay(50))
         {
-            var status = (await api.GetAsync(path))["status"];
+            var status = (await Api.GetAsync(path))["status"];
             if (((int?)status?["readyReplicas"] ?? 0) == count && ((int?)status?["replicas"] ?? 0) == count)
                 return;
         }
@@ -142,11 +161,11 @@ sealed class Machine(Lan lan, string kubeconfig, ApiClient api, IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        api.Dispose();
+        Array.ForEach(servers, each => each.Dispose());
         await owner.DisposeAsync();
     }
 
-    static async Task<HttpClient> ClientAsync(Lan lan, string kubeconfig)
+    static async Task<HttpClient> ClientAsync(Lan lan, string kubeconfig, LanHost server)
     {
         var view = await Shell.RunAsync(
             CondaPrograms.PathOf("kubectl"),
@@ -177,7 +196,10 @@ sealed class Machine(Lan lan, string kubeconfig, ApiClient api, IAsyncDisposable
             handler.SslOptions.ClientCertificates = [certificate];
         }
 
-        var http = new HttpClient(new Http2(handler)) { BaseAddress = new Uri((string)cluster["server"]!) };
+        var http = new HttpClient(new Http2(handler))
+        {
+            BaseAddress = new UriBuilder((string)cluster["server"]!) { Host = server.Address }.Uri,
+        };
         if ((string?)user["token"] is { } token)
             http.DefaultRequestHeaders.Authorization = new("Bearer", token);
         return http;

@@ -70,10 +70,10 @@ static class Holding
     }
 
     // Not the same text in each, which would compress to nothing.
-    static Create Creating(int number) => new(new Record
+    static Create Creating(int number) => new(new Model.Configuration.ConfigMap
     {
-        Metadata = new ObjectMeta { Name = string.Create(CultureInfo.InvariantCulture, $"object-{number}"), Uid = number.ToString(CultureInfo.InvariantCulture) },
-        Data = Convert.ToBase64String(RandomBytes(number)),
+        Metadata = new ObjectMeta { Name = string.Create(CultureInfo.InvariantCulture, $"object-{number}"), Namespace = "default", Uid = number.ToString(CultureInfo.InvariantCulture) },
+        Data = new Dictionary<string, string> { ["value"] = Convert.ToBase64String(RandomBytes(number)) },
     });
 
     static byte[] RandomBytes(int seed)

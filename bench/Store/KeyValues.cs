@@ -19,7 +19,7 @@ interface IKeyValues
 }
 
 /// <summary>
-/// Ours: a put is a command with one object, proposed at the server that leads, as other servers do it; a read is the API's own.
+/// Ours: a put is a command with one ConfigMap, which the history archives, proposed at the server that leads, as other servers do it; a read is the API's own.
 /// </summary>
 /// <param name="users">As a user, to each server.</param>
 /// <param name="peers">As another server, to each of them.</param>
@@ -71,7 +71,7 @@ sealed class OrchdKeyValues(GrpcChannel[][] users, GrpcChannel[][] peers) : IKey
         Span<byte> json = stackalloc byte[2 * Load.ValueBytes];
         return Utf8.TryWrite(json, CultureInfo.InvariantCulture, $$"""
             {"requestId":"{{Interlocked.Increment(ref _requests):x32}}","time":"{{DateTime.UtcNow:s}}Z","author":"bench","operations":[{"op":"{{operation}}","resource":
-            {"apiVersion":"internal/v1","kind":"Record","metadata":{"name":"{{key}}","uid":"{{key}}"},"data":"{{value}}"} }]}
+            {"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"{{key}}","namespace":"default","uid":"{{key}}"},"data":{"value":"{{value}}"} } }]}
             """, out var length) ? ByteString.CopyFrom(json[..length]) : throw new ArgumentException("it is too long", nameof(value));
     }
 

@@ -31,16 +31,19 @@ static class StoreBench
         for (var i = 0; i < ReadKeys; i++) await peer.PutAsync(0, $"key-{i}", value);
 
         // Servers that have been asked a while: both compile, or grow their caches, as they run.
-        foreach (var clients in (int[])[64, 1])
-            await CompareAsync(rounds: 4, clients, own, peer, (store, client, i) => store.PutAsync(client, string.Create(CultureInfo.InvariantCulture, $"warm-{client}"), Different(value, i)));
+        int[]? only = int.TryParse(Environment.GetEnvironmentVariable("WRITERS"), out var writers) ? [writers] : null;
+        foreach (var clients in only ?? [64, 1])
+            await CompareAsync(rounds: only is null ? 4 : 2, clients, own, peer, (store, client, i) => store.PutAsync(client, string.Create(CultureInfo.InvariantCulture, $"warm-{client}"), Different(value, i)));
         var results = new List<Result>();
-        foreach (var clients in (int[])[1, 64, 256, 1024])
+        foreach (var clients in only ?? [1, 64, 256, 1024])
         {
             var (mine, other) = await CompareAsync(clients == 1 ? rounds * OfOneWriter : rounds, clients, own, peer, (store, client, i) => store.PutAsync(client, string.Create(CultureInfo.InvariantCulture, $"put-{clients}-{client}"), Different(value, i)));
             results.AddRange(Both($"writes, {clients} clients", mine, other));
             if (clients == 1) results.Add(new Result("writes, 1 client: p99, ours/etcd", mine.High / other.High, "ratio", 1, 1));
             if (clients == 256) results.Add(new Result("writes, 256 clients: etcd/ours, of writes a second", other.PerSecond / mine.PerSecond, "ratio", 1, 0.5));
         }
+
+        if (only is not null) return results;
 
         // Either may have another leader by now, and a read at a follower is one more way there and back.
         (own.Leader, peer.Leader) = (await servers.LeaderAsync(), await etcd.LeaderAsync());
