@@ -195,6 +195,9 @@ static class StoreMemberProgram
                     Say($"{number} {StoreText.Of(await store.WriteAsync(ModelJson.Decode<Command>(Convert.FromBase64String(argument))))}");
                     break;
                 case "objects":
+                    Say($"{number} {StoreText.Of(await store.ReadAsync(), prefix: argument)}");
+                    break;
+                case "decided":
                     Say($"{number} {StoreText.Of(await DecidedReads.ReadAsync(store), prefix: argument)}");
                     break;
                 case "follow":

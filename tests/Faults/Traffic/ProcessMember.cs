@@ -21,7 +21,7 @@ sealed class ProcessMember(string name, StoreProcess process) : IMember
         try
         {
             var asked = transaction.IsRead
-                ? process.AskAsync("objects", Clients.Prefix)
+                ? process.AskAsync("decided", Clients.Prefix)
                 : process.AskAsync("command", Convert.ToBase64String(ModelJson.Encode(Translation.Command(transaction))));
             var answer = await asked.WaitAsync(Patience);
             if (answer == "gone") await Task.Delay(Pause);
