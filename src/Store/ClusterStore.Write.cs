@@ -146,7 +146,7 @@ public sealed partial class ClusterStore
             throw new OutcomeUnknownException($"the leader {leader} returned {lost.StatusCode}.", lost);
         }
 
-        // So that whoever wrote through this server finds the write in its state. Lagging is no error.
+        // Read-your-writes on this server, best effort: the write has committed even if this follower lags.
         await CatchUpAsync(reply.Index, reply.Committed is { } entry ? new(entry.Index, entry.Term) : null, token);
         return local.Result ?? ModelJson.Decode<ApplyResult>(reply.Result.Span);
     }
